@@ -130,12 +130,16 @@ func (m *Module) advise(in *instance, s *Step, p plan, offered []string) (string
 	writeInput(block, &asked, &p)
 	code, err := in.call(in.advise, headerSize+len(s.State), m.fuelPerStep)
 	if err != nil {
-		return "", 0, m.fault(in, err)
+		return "", 0, m.failedAdvice(s, offered, m.fault(in, err))
 	}
 	if code < 0 {
-		return "", 0, m.refusal(code, 0)
+		return "", 0, m.failedAdvice(s, offered, m.refusal(code, 0))
 	}
-	return m.readAdvice(uint32(code), offered)
+	action, choice, err := m.readAdvice(uint32(code), offered)
+	if err != nil {
+		return "", 0, m.failedAdvice(s, offered, err)
+	}
+	return action, choice, nil
 }
 
 // readAdvice decodes the result of edgereel_advise and checks that the action was

@@ -173,6 +173,15 @@ func (d *Draws) takeMany(bounds, values []byte) (_, _ []byte) {
 // Log returns the draws made so far. The slice is valid only until the next draw.
 func (d *Draws) Log() []Draw { return d.log }
 
+// Values returns a copy of the values drawn so far, as NewScriptedDraws takes them.
+func (d *Draws) Values() []uint32 {
+	values := make([]uint32, len(d.log))
+	for i, e := range d.log {
+		values[i] = e.Value
+	}
+	return values
+}
+
 // Digest returns the SHA-256 of the draw log. It hashes these fields in order, with
 // integers in big-endian form:
 //

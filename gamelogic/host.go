@@ -44,6 +44,9 @@ type HostConfig struct {
 	// Interpreter runs modules without compiling them, which is about fifty times
 	// slower. The determinism check compares its results with the compiler's.
 	Interpreter bool
+	// Diagnose adds function names, a panic's message, the state and the draws to the error of a
+	// failed step. Do not set it for real play, where errors must reveal none of those.
+	Diagnose bool
 }
 
 // Default fuel limits. One unit is about one instruction or 16 bytes moved; see

@@ -10,6 +10,7 @@ import (
 
 	"github.com/edgereel/edgereel/gamelogic/internal/dirty"
 	"github.com/edgereel/edgereel/gamelogic/meter"
+	"github.com/edgereel/edgereel/internal/util/wasmdebug"
 )
 
 // Module is one loaded game: compiled code, its manifest and its instances.
@@ -27,6 +28,8 @@ type Module struct {
 	globals  []string        // export names of the mutable globals; the meter's two come last
 	pristine snapshot        // instance state at the start of every step
 	io       uint32          // address of the I/O block
+
+	names map[uint32]string // of the functions; nil without HostConfig.Diagnose
 
 	minor                    uint32 // minor ABI version
 	advises                  bool   // whether it exports edgereel_advise
@@ -67,6 +70,9 @@ func newModule(ctx context.Context, h *Host, digest [32]byte, wasm []byte, versi
 	m := &Module{host: h, digest: digest, gone: make(chan struct{}), meter: uint16(report.Version)}
 	if report.Version > meter.Oldest {
 		m.wasm = wasm
+	}
+	if h.cfg.Diagnose {
+		m.names = wasmdebug.FunctionNames(wasm)
 	}
 	m.idle, m.spare = make(chan *instance, h.cfg.MaxPerModule), make(chan struct{}, h.cfg.MaxPerModule)
 	m.globals = append(report.Globals, meter.FuelExport, meter.StackExport)

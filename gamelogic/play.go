@@ -234,21 +234,21 @@ func (m *Module) run(in *instance, s *Step, p *plan, out *Outcome) error {
 	in.draws = nil
 	out.DrawCount, out.Fuel = len(s.Draws.log), m.fuelPerStep-max(0, int64(in.fuel.Get()))
 	if err != nil {
-		return m.fault(in, err)
+		return m.failedStep(s, m.fault(in, err))
 	}
 	if length < 0 {
 		err := m.refusal(length, out.DrawCount)
 		if reusable(err) {
 			*out = Outcome{}
 		}
-		return err
+		return m.failedStep(s, err)
 	}
 	if block, ok = in.mem.Read(in.io+outputOffset, outputSize); !ok {
 		return m.trap(KindBadOutput, "the output lies outside the memory", nil)
 	}
 	if detail := m.readOutput(in, block, length, p, out); detail != "" {
 		*out = Outcome{DrawCount: out.DrawCount, Fuel: out.Fuel}
-		return m.trap(KindBadOutput, detail, nil)
+		return m.failedStep(s, m.trap(KindBadOutput, detail, nil))
 	}
 	return nil
 }
@@ -268,9 +268,9 @@ func (in *instance) call(f api.Function, length int, fuel int64) (int32, error) 
 func (m *Module) fault(in *instance, err error) error {
 	if fault := in.fault; fault != nil {
 		in.fault, fault.Module = nil, m.digest
-		return fault
+		return m.explain(in, fault, err)
 	}
-	return m.trap(in.spent(), "", err)
+	return m.explain(in, m.trap(in.spent(), "", err), err)
 }
 
 func writeInput(b []byte, s *Step, p *plan) {

@@ -20,6 +20,7 @@ import (
 	"github.com/edgereel/edgereel/internal/backup"
 	"github.com/edgereel/edgereel/internal/backup/archive"
 	"github.com/edgereel/edgereel/internal/backup/predecessor"
+	"github.com/edgereel/edgereel/internal/casino/previewdraws"
 	"github.com/edgereel/edgereel/internal/cluster/keystore"
 	"github.com/edgereel/edgereel/internal/cluster/placement"
 	"github.com/edgereel/edgereel/internal/cluster/replica"
@@ -179,6 +180,11 @@ type cleanup struct {
 // probe reports when the node can serve. If New fails, it closes opts.Sockets and
 // every component that it has started.
 func New(ctx context.Context, opts Options) (*Node, error) {
+	if opts.PreviewDraws != nil {
+		if err := previewdraws.CheckNode(&opts.Config); err != nil {
+			return nil, errors.Join(err, opts.Sockets.Close())
+		}
+	}
 	if opts.Now == nil {
 		opts.Now = time.Now
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/games"
+	"github.com/edgereel/edgereel/internal/casino/previewdraws"
 	"github.com/edgereel/edgereel/internal/util/stamp"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/push"
@@ -141,6 +142,8 @@ type Options struct {
 	RenewAfter time.Duration
 	// Games are the built-in games. If nil, the reference games are used.
 	Games []games.Game
+	// PreviewDraws is set only by `edgereel studio preview --repeat`. Any other node refuses it.
+	PreviewDraws *previewdraws.Dealer
 	// Gate checks pushed modules. If nil, each check runs this binary's gate-child
 	// command in a child process.
 	Gate push.Gate

@@ -14,7 +14,7 @@ import (
 
 func TestProject(t *testing.T) {
 	wants := map[string][]string{
-		"rust":           {"Cargo.toml", ".cargo/config.toml", "src/lib.rs", "edgereel/Cargo.toml", "edgereel/src/lib.rs", "edgereel/src/block.rs", "edgereel/src/output.rs"},
+		"rust":           {"Cargo.toml", ".cargo/config.toml", "src/lib.rs", "edgereel/Cargo.toml", "edgereel/src/lib.rs", "edgereel/src/block.rs", "edgereel/src/output.rs", "edgereel/src/panic.rs"},
 		"assemblyscript": {"package.json", "package-lock.json", ".npmrc", "assembly/index.ts", "edgereel/edgereel.ts", "edgereel/lines.ts"},
 		"c":              {"game.c", "edgereel.h"},
 		"go":             {"go.mod", "main.go", "edgereel/edgereel.go", "edgereel/block.go", "edgereel/module.go", "edgereel/native.go"},

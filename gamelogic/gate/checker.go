@@ -17,6 +17,8 @@ import (
 	"github.com/edgereel/edgereel/gamelogic/meter"
 	"github.com/edgereel/edgereel/gamelogic/proof"
 	"github.com/edgereel/edgereel/gamelogic/table"
+	"github.com/edgereel/edgereel/internal/util/roundscript"
+	"github.com/edgereel/edgereel/internal/util/termtext"
 )
 
 // checker runs the stages. One goroutine owns it; stages start workers of
@@ -34,6 +36,8 @@ type checker struct {
 	corpus []*sample         // sample steps that later stages replay and mutate
 	done   uint64            // progress of the current stage
 	modes  []*modeState      // parallel to r.Modes
+
+	scripts map[string]string // the rounds that checks failed on, by Result.Detail
 
 	brief      bool          // fewer steps are replayed and fuzzed; see effort
 	measuring  bool          // Measure is running, so nothing is compared with declared figures
@@ -65,7 +69,7 @@ type modeState struct {
 
 func newChecker(cfg Config) (*checker, error) {
 	digest, sizeBytes := cfg.identify()
-	c := &checker{cfg: cfg, digest: digest}
+	c := &checker{cfg: cfg, digest: digest, scripts: map[string]string{}}
 	if cfg.FloorRTP != "" {
 		floor, ok := new(big.Rat).SetString(cfg.FloorRTP)
 		if !ok || len(cfg.FloorRTP) > 24 || floor.Sign() < 0 || floor.Cmp(big.NewRat(1, 1)) > 0 {
@@ -154,7 +158,8 @@ func (c *checker) stages(ctx context.Context) error {
 	}
 	c.judgeAll()
 	slices.SortStableFunc(c.r.Checks, func(a, b Result) int { return slices.Index(Stages(), a.Stage) - slices.Index(Stages(), b.Stage) })
-	return nil
+	c.repeatFailures(ctx)
+	return c.repeatLargestWins(ctx)
 }
 
 // listModes adds the modes that can be played to the checker and the report.
@@ -184,7 +189,7 @@ func (c *checker) skip(s Stage, name, why string) {
 }
 
 func (c *checker) hostConfig() gamelogic.HostConfig {
-	return gamelogic.HostConfig{Allow: [][32]byte{c.digest}, CompileCacheDir: c.cfg.CompileCacheDir}
+	return gamelogic.HostConfig{Allow: [][32]byte{c.digest}, CompileCacheDir: c.cfg.CompileCacheDir, Diagnose: true}
 }
 
 func (c *checker) progress(s Stage, done, total uint64) {
@@ -194,8 +199,11 @@ func (c *checker) progress(s Stage, done, total uint64) {
 }
 
 func (c *checker) add(s Stage, name, mode string, v Verdict, figures []Figure, format string, args ...any) {
-	// Keep only the first line. In a trap's message, the rest is the engine's stack
-	// trace.
-	detail, _, _ := strings.Cut(fmt.Sprintf(format, args...), "\n")
+	// The host attaches the step to every fault of the module, so each stage only has to quote its error.
+	detail, script := roundscript.Detach(fmt.Sprintf(format, args...))
+	detail, _, _ = strings.Cut(detail, "\n") // the rest is a stack trace, or other workers' errors
+	if detail = termtext.Line(detail); script != "" {
+		c.scripts[detail] = script
+	}
 	c.r.Checks = append(c.r.Checks, Result{Stage: s, Name: name, Mode: mode, Verdict: v, Detail: detail, Figures: figures})
 }

@@ -116,7 +116,7 @@ func (c *checker) oneRound(ctx context.Context, stream *gamelogic.Stream, mode g
 		}
 		st.Draws = stream.Step()
 		out, err := c.game.Play(ctx, st)
-		values, log := drawn(st.Draws), slices.Clone(st.Draws.Log())
+		values, log := st.Draws.Values(), slices.Clone(st.Draws.Log())
 		st.Draws = nil
 		if c.noSuchChoice(st, err) && refused < 100 {
 			st.Choice = random.Uint32N(c.choices(st.Action))
@@ -128,6 +128,7 @@ func (c *checker) oneRound(ctx context.Context, stream *gamelogic.Stream, mode g
 			if ctx.Err() != nil {
 				return nil, context.Cause(ctx)
 			}
+			err = withRound(err, list, &sample{step: st, values: values})
 			c.add(StageDeterminism, "plays", mode.Name, Fail, nil, "the module fails on a step that normal play reaches: %s: %v", describe(st, values), err)
 			return nil, nil
 		}
@@ -158,15 +159,6 @@ func (c *checker) pick(random *rand.Rand, offered []string) (string, uint32) {
 // A module may reject such a choice, so it is not a fault.
 func (c *checker) noSuchChoice(st gamelogic.Step, err error) bool {
 	return errors.Is(err, gamelogic.ErrBadInput) && c.choices(st.Action) > 1
-}
-
-func drawn(d *gamelogic.Draws) []uint32 {
-	log := d.Log()
-	values := make([]uint32, len(log))
-	for i, x := range log {
-		values[i] = x.Value
-	}
-	return values
 }
 
 // interrupted returns the context's error if a step failed because the check was

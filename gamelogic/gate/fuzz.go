@@ -77,14 +77,14 @@ func (c *checker) judge(name string, st gamelogic.Step, out gamelogic.Outcome, e
 		n.refused++
 		return true
 	}
-	values := drawn(st.Draws)
+	values := st.Draws.Values()
 	st.Draws = nil
 	problem := "causes the incident " + string(trap.Kind)
 	if trap.Kind == gamelogic.KindBadOutput {
 		problem = "returns invalid output (" + trap.Detail + ")"
 	}
 	c.add(StageFuzz, name, st.Mode, Fail, []Figure{{"incident", string(trap.Kind)}},
-		"an invalid step must be rejected with an error code, but this one %s: %s", problem, describe(st, values))
+		"an invalid step must be rejected with an error code, but this one %s: %s: %v", problem, describe(st, values), err)
 	return false
 }
 

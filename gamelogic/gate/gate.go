@@ -99,6 +99,9 @@ type Config struct {
 	Resume []byte
 	// Table, if not nil, is checked in place of Wasm, without being loaded into memory.
 	Table *table.File
+	// Repeat, if not nil, returns the command that plays a round's script. The report then also has
+	// one for each mode's largest win. By default, failures get a command for the file game.wasm.
+	Repeat func(script string) string
 }
 
 // Estimate predicts the duration of a check from the rounds that it needs and the

@@ -9,6 +9,7 @@ import (
 	"strconv"
 
 	"github.com/edgereel/edgereel/gamelogic"
+	"github.com/edgereel/edgereel/internal/util/roundscript"
 )
 
 // Measurement holds the simulated figures of one mode. It is zero if fewer than
@@ -48,7 +49,11 @@ func Measure(ctx context.Context, game gamelogic.Game, modes []string, cfg Confi
 		return nil, err
 	}
 	if failures := c.r.Failures(); len(failures) > 0 {
-		return nil, fmt.Errorf("gate: %s", failures[0].Detail)
+		fault := fmt.Errorf("gate: %s", failures[0].Detail)
+		if round, err := roundscript.Parse(c.scripts[failures[0].Detail]); err == nil {
+			fault = roundscript.Attach(fault, round)
+		}
+		return nil, fault
 	}
 	var list []Measurement
 	for _, s := range c.modes {

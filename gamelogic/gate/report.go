@@ -79,6 +79,7 @@ type Result struct {
 	Verdict Verdict  `json:"verdict"`
 	Detail  string   `json:"detail"` // one sentence that describes the result
 	Figures []Figure `json:"figures,omitempty"`
+	Repeat  string   `json:"repeat,omitempty"` // the command that plays the round on which the check failed
 }
 
 // Figure is a named value of a check. It is a string so that no JSON parser rounds it.
@@ -171,6 +172,9 @@ type Measured struct {
 	// retest an outlier. OutcomeDigest covers only the first run, and all other
 	// figures cover all runs.
 	Again []uint64 `json:"again,omitempty"`
+	// RepeatLargest is the command that plays the round with the largest win. Only a local check
+	// that ends within its budget gives it.
+	RepeatLargest string `json:"repeat_largest,omitempty"`
 }
 
 // Checkpoint is the cumulative RTP after a number of rounds, with the half-width of

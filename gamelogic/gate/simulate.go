@@ -91,12 +91,18 @@ func (c *checker) reportRounds(s *modeState) {
 // sampling, so `studio simulate` can reproduce their outcome digest from the seed.
 func (c *checker) playBlock(ctx context.Context, s *modeState, r *run, index int) *playedBlock {
 	b := &playedBlock{}
-	cfg := proof.SimulateConfig{Mode: s.mode.Name, StakeMinor: s.report.StakeMinor, Rounds: r.Rounds, Seed: r.Seed, Strata: s.exact == nil, Observe: b.observe}
+	cfg := c.simulateConfig(s, r)
+	cfg.Observe = b.observe
+	b.block, b.err = proof.PlayBlock(ctx, c.game, cfg, index)
+	return b
+}
+
+func (c *checker) simulateConfig(s *modeState, r *run) proof.SimulateConfig {
+	cfg := proof.SimulateConfig{Mode: s.mode.Name, StakeMinor: s.report.StakeMinor, Rounds: r.Rounds, Seed: r.Seed, Strata: s.exact == nil}
 	if c.variesStakes() {
 		cfg.Stakes = func(random *rand.Rand) int64 { return c.likelyStake(random, s.mode) }
 	}
-	b.block, b.err = proof.PlayBlock(ctx, c.game, cfg, index)
-	return b
+	return cfg
 }
 
 // modeJob simulates a mode with the declared strategy, one block at a time.

@@ -44,6 +44,9 @@ func writeText(w io.Writer, r *Report) error {
 		p.err = t.Flush()
 	}
 	for _, m := range r.Modes {
+		if x := m.Simulated; x != nil && x.RepeatLargest != "" {
+			p.printf("\nTo repeat the largest simulated win of mode %s: %s\n", m.Mode, x.RepeatLargest)
+		}
 		if proved := m.ProvedRange(); proved != "" {
 			p.printf("\n%s\n", proved)
 		}
@@ -86,6 +89,9 @@ func writeText(w io.Writer, r *Report) error {
 	}
 	for _, c := range list {
 		p.printf("  %s: %s\n", c.Name, c.Detail)
+		if c.Repeat != "" {
+			p.printf("    To repeat the round: %s\n", c.Repeat)
+		}
 	}
 	return p.err
 }

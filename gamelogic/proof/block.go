@@ -10,9 +10,6 @@ import (
 	"math"
 	"math/big"
 	"math/bits"
-	"math/rand/v2"
-
-	"github.com/edgereel/edgereel/gamelogic"
 )
 
 // block holds the totals of a block of rounds, in the form stored in a checkpoint.
@@ -71,17 +68,7 @@ func (r *run) block(ctx context.Context, sim player, index int) (*block, error) 
 	}
 	h := sha256.New()
 	buffer := make([]byte, 0, 12*1024)
-	s := &blockRunner{
-		g: r.g, player: sim, stream: gamelogic.NewStream(r.seed, r.g.Digest(), uint64(index)),
-		opening: gamelogic.Step{Mode: r.cfg.Mode, Action: r.g.Manifest().Actions[0].Name, StakeMinor: r.cfg.StakeMinor},
-	}
-	if r.cfg.Strata {
-		s.spread = &spread{}
-	}
-	if r.cfg.Stakes != nil {
-		random := rand.New(rand.NewPCG(r.cfg.Seed, uint64(index))) //nolint:gosec // it picks test inputs and never affects a payout
-		s.stakes = func() int64 { return r.cfg.Stakes(random) }
-	}
+	s := r.newBlockRunner(sim, index)
 	s.restake = newRestake(r, index)
 	if index == 0 {
 		var err error
@@ -106,7 +93,8 @@ func (r *run) block(ctx context.Context, sim player, index int) (*block, error) 
 		s.done = b.Rounds
 		rounds, err := s.rounds(min(n-b.Rounds, batchRounds))
 		if err != nil {
-			return nil, fmt.Errorf("round %d: %w", b.Rounds+uint64(len(rounds)), err)
+			failed := b.Rounds + uint64(len(rounds))
+			return nil, fmt.Errorf("round %d: %w", failed, r.withRound(ctx, index, failed, err))
 		}
 		b.Fuel = max(b.Fuel, s.fuel)
 		if seen != nil {

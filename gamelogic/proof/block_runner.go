@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"math/bits"
+	"math/rand/v2"
 
 	"github.com/edgereel/edgereel/gamelogic"
 )
@@ -32,6 +33,21 @@ type blockRunner struct {
 	out         gamelogic.Outcome
 	list        [batchRounds]Round
 	fuel        int64 // most fuel used by a step in the current batch
+}
+
+func (r *run) newBlockRunner(sim player, index int) *blockRunner {
+	s := &blockRunner{
+		g: r.g, player: sim, stream: gamelogic.NewStream(r.seed, r.g.Digest(), uint64(index)),
+		opening: gamelogic.Step{Mode: r.cfg.Mode, Action: r.g.Manifest().Actions[0].Name, StakeMinor: r.cfg.StakeMinor},
+	}
+	if r.cfg.Strata {
+		s.spread = &spread{}
+	}
+	if r.cfg.Stakes != nil {
+		random := rand.New(rand.NewPCG(r.cfg.Seed, uint64(index))) //nolint:gosec // it picks test inputs and never affects a payout
+		s.stakes = func() int64 { return r.cfg.Stakes(random) }
+	}
+	return s
 }
 
 // rounds plays a batch of n rounds. On error it also returns the rounds that completed.

@@ -14,6 +14,7 @@ import (
 // Block is one played block of a simulation.
 type Block struct {
 	run    *run
+	index  int
 	totals *block
 }
 
@@ -38,7 +39,7 @@ func PlayBlock(ctx context.Context, g gamelogic.Game, cfg SimulateConfig, index 
 	if err != nil {
 		return nil, fmt.Errorf("simulate block %d: %w", index, err)
 	}
-	return &Block{r, totals}, nil
+	return &Block{r, index, totals}, nil
 }
 
 // Mismatch returns ErrHiddenState or ErrStake if a round of the block had a different
@@ -48,8 +49,9 @@ func (b *Block) Mismatch() error { return b.totals.hidden }
 // Series adds up the blocks of one simulation in constant space. The zero value is
 // empty. Its fields are exported only so that it can be saved as JSON.
 type Series struct {
-	Totals block  `json:"totals"`
-	Hash   []byte `json:"hash"` // state of the outcome digest
+	Totals  block        `json:"totals"`
+	Hash    []byte       `json:"hash"` // state of the outcome digest
+	Largest WinningRound `json:"largest"`
 }
 
 type resumableHash interface {
@@ -67,13 +69,16 @@ func (s *Series) Add(b *Block) (res SimulateResult, err error) {
 	} else if err := h.UnmarshalBinary(s.Hash); err != nil {
 		return res, fmt.Errorf("%w: %w", ErrCheckpoint, err)
 	}
+	if b.totals.Most > s.Totals.Most {
+		s.Largest = WinningRound{b.index, b.totals.Most}
+	}
 	if err := s.Totals.add(b.totals); err != nil {
 		return res, err
 	}
 	raw, _ := hex.DecodeString(b.totals.Digest) // PlayBlock encoded it
 	_, _ = h.Write(raw)                         // writing to a hash never fails
 	res = s.Totals.figures(b.run.costMinor)
-	res.ModuleDigest = b.run.g.Digest()
+	res.ModuleDigest, res.Largest = b.run.g.Digest(), s.Largest
 	h.Sum(res.OutcomeDigest[:0])
 	s.Hash, err = h.MarshalBinary()
 	return res, err

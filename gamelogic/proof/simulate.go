@@ -84,6 +84,8 @@ type SimulateResult struct {
 	RoundsPerCPUSecond float64
 	// OutcomeDigest covers the win and the number of steps of every round.
 	OutcomeDigest [32]byte
+	// Largest is the round that paid MaxWinX.
+	Largest WinningRound
 }
 
 // Simulate plays random rounds with the module's declared strategy
@@ -266,7 +268,11 @@ func (r *run) result(costMinor int64) (SimulateResult, error) {
 	total := &block{}
 	h := sha256.New()
 	h.Write(r.digestHeader())
-	for _, b := range r.blocks {
+	var largest WinningRound
+	for i, b := range r.blocks {
+		if b.Most > total.Most {
+			largest = WinningRound{i, b.Most}
+		}
 		if err := total.add(b); err != nil {
 			return SimulateResult{}, err
 		}
@@ -274,7 +280,7 @@ func (r *run) result(costMinor int64) (SimulateResult, error) {
 		h.Write(raw)
 	}
 	res := total.figures(costMinor)
-	res.ModuleDigest = r.g.Digest()
+	res.ModuleDigest, res.Largest = r.g.Digest(), largest
 	h.Sum(res.OutcomeDigest[:0])
 	return res, nil
 }

@@ -25,6 +25,7 @@ import (
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/internal/casino/jackpot"
+	"github.com/edgereel/edgereel/internal/casino/previewdraws"
 	"github.com/edgereel/edgereel/node/rounds"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/wallet"
@@ -150,6 +151,8 @@ type Config struct {
 	Award func(ctx context.Context, report wallet.JackpotReport) (jackpot.Award, error)
 	// OnJackpotStep is described in node.Options.
 	OnJackpotStep func(ctx context.Context, step string, shard uint32)
+	// PreviewDraws is nil except in `edgereel studio preview --repeat` (PROTOCOL 13).
+	PreviewDraws *previewdraws.Dealer
 }
 
 // Service handles the calls for one shard.

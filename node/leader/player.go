@@ -187,10 +187,14 @@ func (s *Service) evaluate(ctx context.Context, from wallet.Meta, step wallet.Pl
 		_, span := parent.TracerProvider().Tracer("edgereel/leader").Start(ctx, "evaluate")
 		defer span.End()
 	}
+	play := gamelogic.Game.Play
+	if s.cfg.PreviewDraws != nil {
+		play = s.cfg.PreviewDraws.Player(ev.SessionRef, ev.Nonce)
+	}
 	// Ignore cancellation, so that a caller cannot discard an outcome by
 	// disconnecting.
 	start := time.Now()
-	op, err := rounds.Evaluate(context.WithoutCancel(ctx), s.cfg.Modules, gamelogic.Game.Play, from, step, ev, seed)
+	op, err := rounds.Evaluate(context.WithoutCancel(ctx), s.cfg.Modules, play, from, step, ev, seed)
 	if _, refused := errors.AsType[*wallet.Refusal](err); err != nil && !refused {
 		return nil, s.moduleError(err, &ev)
 	}

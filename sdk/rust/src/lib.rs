@@ -32,9 +32,20 @@
 
 mod block;
 mod output;
+#[cfg(feature = "panic-message")]
+mod panic;
 
 pub use block::{advise, manifest, play, Block};
 pub use output::{Answer, Name, Output};
+#[cfg(feature = "panic-message")]
+#[doc(hidden)]
+pub use panic::record_panic;
+
+/// Does nothing, so that the compiler can remove all messages from the module.
+#[cfg(not(feature = "panic-message"))]
+#[doc(hidden)]
+#[inline(always)]
+pub fn record_panic(_: fn() -> &'static mut Block, _: &core::panic::PanicInfo) {}
 
 /// Most bytes of state the ABI allows.
 pub const MAX_STATE: usize = 4096;
@@ -131,7 +142,8 @@ macro_rules! export_game {
                 static mut BLOCK: $crate::Block = $crate::Block::new();
                 // Safety: a module is single-threaded and the host does not run
                 // concurrently. Only these exports borrow the block, each for the
-                // duration of its call, and they never call each other.
+                // duration of its call, and they never call each other. The panic
+                // handler borrows it too, but never returns to the export.
                 unsafe { &mut *core::ptr::addr_of_mut!(BLOCK) }
             }
 
@@ -158,7 +170,8 @@ macro_rules! export_game {
             }
 
             #[panic_handler]
-            fn panic(_: &core::panic::PanicInfo) -> ! {
+            fn panic(info: &core::panic::PanicInfo) -> ! {
+                $crate::record_panic(block, info);
                 core::arch::wasm32::unreachable()
             }
         };

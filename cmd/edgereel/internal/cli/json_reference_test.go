@@ -129,6 +129,7 @@ func jsonOutputs() []jsonOutput {
 		{"studio inspect", "The exit code is 10 when `admitted` is false.", studio, "InspectReport"},
 		{"studio try", "A line for each step. The exit code is 10, and nothing is printed, when `--until` found no round.", studio, "TryReport"},
 		{"studio simulate", "", studio, "SimulateReport"},
+		{"failed round", "`studio simulate` and `studio exact` print this instead of their report if a round fails. The exit code is 1.", studio, "FailedRoundReport"},
 		{"studio exact", "The exit code is 10 when `countable` is false.", studio, "ExactReport"},
 		{"studio check", "The exit code is 10 when `verdict` is `fail`, 11 when it is `unproved`. `edgereel studio report GAME@VERSION --json` prints what a push stored. The report contains no timestamp or host name, so the same module, PAR sheet and flags produce the same bytes.", "gamelogic/gate", "Report"},
 		{"studio import stake-engine", "", studio, "ImportReport"},

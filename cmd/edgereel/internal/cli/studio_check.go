@@ -82,7 +82,7 @@ func (s *studioCheck) fetch(ctx context.Context, std *streams, name releaseName,
 	}
 	show := &studio.PushProgress{Out: std.err, Live: isTerminal(std.err), Now: time.Now}
 	defer show.End()
-	s.Module = filepath.Join(dir, name.String())
+	s.Module, s.Temporary = filepath.Join(dir, name.String()), true
 	err = download(ctx, cluster, release.GetModule(), s.Module, func(done, total uint64) {
 		show.Tell(&edgereelv1.PushResponse{Stage: "download", Done: done, Total: total})
 	})

@@ -8,12 +8,14 @@ import (
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/dev"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/studio"
 	"github.com/edgereel/edgereel/internal/casino/gamerules"
+	"github.com/edgereel/edgereel/internal/util/roundscript"
 )
 
 type studioPreview struct {
 	Module   string `arg:"" help:"The module or table." placeholder:"GAME.wasm" type:"existingfile"`
 	Rules    string `help:"The rules, pay table and labels that players see." placeholder:"rules.json" type:"existingfile"`
 	FrontEnd string `help:"The static front end: a directory or a zip with an index.html." placeholder:"PATH" type:"path"`
+	Repeat   string `help:"Make every round of its mode this one, as printed by try, simulate or check; @FILE reads it from a file." placeholder:"ROUND"`
 	WebPort  int    `help:"Port of the play page (default: a free port)." placeholder:"N"`
 }
 
@@ -28,7 +30,8 @@ an adapter, and a second address that replays books; see docs/reference/game-rel
 Examples:
   edgereel studio preview game.wasm
   edgereel studio preview game.wasm --rules rules.json
-  edgereel studio preview game.wasm --front-end dist`
+  edgereel studio preview game.wasm --front-end dist
+  edgereel studio preview game.wasm --repeat base,100,spin:5.5.5`
 }
 
 // Run serves the play page until the process receives a signal.
@@ -55,5 +58,11 @@ func (p *studioPreview) Run(ctx context.Context, std *streams) error {
 			}
 		}
 	}
-	return dev.Preview(ctx, game, frontEnd, p.WebPort, std.out, std.err)
+	var repeat *roundscript.Round
+	if p.Repeat != "" {
+		if repeat, err = studio.PreviewRound(ctx, p.Module, p.Repeat, std.progress()); err != nil {
+			return studioFailure(err)
+		}
+	}
+	return dev.Preview(ctx, game, frontEnd, repeat, p.WebPort, std.out, std.err)
 }

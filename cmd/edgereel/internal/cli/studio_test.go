@@ -39,6 +39,7 @@ func studioOutputs() map[string]any {
 			Schema: 1, ModuleDigest: exampleDigest, Mode: "base", StakeMinor: 5, Seed: 1, Rounds: 10000000,
 			RTP: 0.9535786, RTPCI99: [2]float64{0.94844854, 0.95870866}, HitFrequency: 0.124888, SD: 6.298, MaxWinX: 1000,
 			FeatureFrequency: 0.0099, FuelMax: 412, RoundsPerCPUSecond: 2104551.4, OutcomeDigest: exampleHash,
+			RepeatLargest: "edgereel studio try game.wasm --repeat base,5,spin:4.0.17",
 		},
 		"studio-exact": &studio.ExactReport{
 			Schema: 1, ModuleDigest: exampleDigest, Mode: "base", StakeMinor: 1, RTP: &half, RTPNum: "1", RTPDen: "2",

@@ -11,7 +11,9 @@ import (
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
 	"github.com/edgereel/edgereel/gamelogic/table"
 	"github.com/edgereel/edgereel/games"
+	"github.com/edgereel/edgereel/internal/casino/previewdraws"
 	"github.com/edgereel/edgereel/internal/cluster/provision"
+	"github.com/edgereel/edgereel/internal/util/roundscript"
 	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/gateway"
@@ -21,8 +23,9 @@ import (
 var previewSite = site{"preview-1", "local", "studio"}
 
 // Preview serves one game in the play page until ctx ends. One ordinary node runs in
-// this process, with play money. The game does not have to pass the release checks.
-func Preview(ctx context.Context, game games.Game, frontEnd FrontEnd, webPort int, out, logs io.Writer) (err error) {
+// this process, with play money. The game does not have to pass the release checks. If repeat
+// is not nil, every round of its mode gets its draws.
+func Preview(ctx context.Context, game games.Game, frontEnd FrontEnd, repeat *roundscript.Round, webPort int, out, logs io.Writer) (err error) {
 	w, err := listenWeb(ctx, webPort)
 	if err != nil {
 		return err
@@ -38,7 +41,7 @@ func Preview(ctx context.Context, game games.Game, frontEnd FrontEnd, webPort in
 	if err != nil {
 		return err
 	}
-	plan := provision.Plan{Cluster: "preview", Shards: 1, Nodes: []provision.Node{previewSite.plan(address(port), address(port), address(port+1))}}
+	plan := provision.Plan{Cluster: previewdraws.Cluster, Shards: 1, Nodes: []provision.Node{previewSite.plan(address(port), address(port), address(port+1))}}
 	openToBrowsers(&plan.Nodes[0], port+2)
 	plan.Nodes[0].Config.Browser.GamesURL = w.gamesOrigin()
 	made, err := provision.Prepare(provision.Folder(folder.dir), plan, now)
@@ -56,7 +59,7 @@ func Preview(ctx context.Context, game games.Game, frontEnd FrontEnd, webPort in
 		}
 		w.games.Handle("GET /play/{operator}/{file...}", local)
 	}
-	n, err := openPreview(ctx, made.Config(previewSite.node), game, logs)
+	n, err := openPreview(ctx, made.Config(previewSite.node), game, repeat, logs)
 	if err != nil {
 		return err
 	}
@@ -90,7 +93,7 @@ func Preview(ctx context.Context, game games.Game, frontEnd FrontEnd, webPort in
 	}
 }
 
-func openPreview(ctx context.Context, path string, game games.Game, logs io.Writer) (*node.Node, error) {
+func openPreview(ctx context.Context, path string, game games.Game, repeat *roundscript.Round, logs io.Writer) (*node.Node, error) {
 	cfg, err := config.LoadWith(path, nil)
 	if err != nil {
 		return nil, err
@@ -104,7 +107,12 @@ func openPreview(ctx context.Context, path string, game games.Game, logs io.Writ
 	if err != nil {
 		return nil, err
 	}
-	return node.New(ctx, node.Options{Config: cfg, Telemetry: tel, Sockets: sockets, Games: []games.Game{game}})
+	opts := node.Options{Config: cfg, Telemetry: tel, Sockets: sockets, Games: []games.Game{game}}
+	if repeat != nil {
+		opts.PreviewDraws = previewdraws.New(*repeat)
+		opts.Config.ReleaseChecks.SuspendOverpaying = false // the round may be the largest win
+	}
+	return node.New(ctx, opts)
 }
 
 func fundPreview(ctx context.Context, made *provision.Cluster, c *client.Client) (d demo, err error) {

@@ -26,7 +26,7 @@ func TestPreview_FrontEnd(t *testing.T) {
 	write("first")
 	ctx, stop := context.WithCancel(t.Context())
 	printed, out := io.Pipe()
-	go func() { out.CloseWithError(Preview(ctx, games.All()[0], FrontEnd{Path: dir}, 0, out, io.Discard)) }()
+	go func() { out.CloseWithError(Preview(ctx, games.All()[0], FrontEnd{Path: dir}, nil, 0, out, io.Discard)) }()
 	defer func() {
 		stop()
 		if _, err := io.Copy(io.Discard, printed); err != nil {

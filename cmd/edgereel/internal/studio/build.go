@@ -9,13 +9,16 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"github.com/edgereel/edgereel/internal/util/termtext"
 )
 
 // Build holds the flags of `edgereel studio build`.
 type Build struct {
-	Dir  string `arg:"" optional:"" help:"The project." default:"." placeholder:"DIR" type:"existingdir"`
-	Out  string `help:"The module to write; default is game.wasm in the project." short:"o" placeholder:"F" type:"path"`
-	JSON bool   `help:"Print JSON, see docs/cli-json.md."`
+	Dir   string `arg:"" optional:"" help:"The project." default:"." placeholder:"DIR" type:"existingdir"`
+	Out   string `help:"The module to write; default is game.wasm in the project." short:"o" placeholder:"F" type:"path"`
+	Debug bool   `help:"Keep the names of functions, so that a trap can name them. This changes the module's digest and can change its fuel."`
+	JSON  bool   `help:"Print JSON, see docs/cli-json.md."`
 }
 
 // BuildReport is what --json prints.
@@ -52,7 +55,7 @@ Examples:
 // Do builds the project and prints the report. Compiler output goes to the log writer.
 func (b *Build) Do(ctx context.Context, out, log io.Writer) error {
 	file := cmp.Or(b.Out, filepath.Join(b.Dir, "game.wasm"))
-	c, err := Compile(ctx, b.Dir, file, log)
+	c, err := compile(ctx, b.Dir, file, b.Debug, log)
 	if err != nil {
 		return err
 	}
@@ -85,7 +88,7 @@ func (r *BuildReport) print(out io.Writer) {
 	}
 	fmt.Fprintf(out, "built      %s, %d bytes\ncompiler   %s\nmodule     %s\nadmission  %s\n", r.Out, r.Bytes, r.Compiler, r.ModuleDigest, verdict)
 	if r.ID != "" {
-		fmt.Fprintf(out, "game       %s %s\nnext       edgereel studio simulate %s --mode %s\n", r.ID, r.Version, r.Out, r.mode)
+		fmt.Fprintf(out, "game       %s %s\nnext       edgereel studio simulate %s --mode %s\n", r.ID, r.Version, termtext.ShellWord(r.Out), r.mode)
 	}
 }
 
@@ -103,6 +106,10 @@ type Compiled struct {
 // existing module file is left unchanged. Compile returns ErrUsage if the directory is
 // not a project.
 func Compile(ctx context.Context, dir, out string, log io.Writer) (Compiled, error) {
+	return compile(ctx, dir, out, false, log)
+}
+
+func compile(ctx context.Context, dir, out string, debug bool, log io.Writer) (Compiled, error) {
 	p, err := detect(dir)
 	if err != nil {
 		return Compiled{}, err
@@ -118,7 +125,7 @@ func Compile(ctx context.Context, dir, out string, log io.Writer) (Compiled, err
 	fresh, err := filepath.Abs(filepath.Join(work, "game.wasm"))
 	version := ""
 	if err == nil {
-		version, err = p.compile(&compilation{dir: dir, out: fresh, log: log, rustc: systemRustc}, ctx)
+		version, err = p.compile(&compilation{dir: dir, out: fresh, debug: debug, log: log, rustc: systemRustc}, ctx)
 	}
 	if err == nil {
 		err = os.Rename(fresh, out)

@@ -15,6 +15,7 @@ import (
 // compilation is one build of a project directory into a module file.
 type compilation struct {
 	dir, out string
+	debug    bool // keep the names of functions
 	log      io.Writer
 	rustc    []string // rustc locations to try after PATH
 }
@@ -63,7 +64,12 @@ func (c *compilation) c(ctx context.Context) (string, error) {
 	}
 	args := []string{
 		"--target=wasm32", "-std=c11", "-Wall", "-Wextra", "-O2", "-nostdlib", "-ffreestanding", "-mcpu=mvp", "-mbulk-memory", "-I.",
-		"-Wl,--no-entry", "-Wl,-z,stack-size=16384", "-Wl,--stack-first", "-Wl,--strip-all", "-o", c.out,
+		"-Wl,--no-entry", "-Wl,-z,stack-size=16384", "-Wl,--stack-first", "-o", c.out,
+	}
+	if c.debug {
+		args = append(args, "-fno-inline") // an inlined function has no frame
+	} else {
+		args = append(args, "-Wl,--strip-all")
 	}
 	for _, s := range append(sources, more...) {
 		relative, err := filepath.Rel(c.dir, s)
@@ -119,7 +125,11 @@ func (c *compilation) golang(ctx context.Context) (string, error) {
 		}
 	}
 	env := []string{"GOOS=wasip1", "GOARCH=wasm", "GOFLAGS=", "GOWORK=off", "CGO_ENABLED=0"}
-	return version, c.run(ctx, env, path, "build", "-trimpath", "-buildvcs=false", "-buildmode=c-shared", "-ldflags=-s -w", "-o", c.out, ".")
+	strip := "-ldflags=-s -w"
+	if c.debug {
+		strip = "-ldflags=-w"
+	}
+	return version, c.run(ctx, env, path, "build", "-trimpath", "-buildvcs=false", "-buildmode=c-shared", strip, "-o", c.out, ".")
 }
 
 // ---- AssemblyScript
@@ -150,7 +160,11 @@ func (c *compilation) assemblyScript(ctx context.Context) (string, error) {
 		}
 	}
 	version := "AssemblyScript " + strings.TrimPrefix(c.ask(ctx, node, asc, "--version"), "Version ")
-	return version, c.run(ctx, nil, node, asc, filepath.Join("assembly", "index.ts"), "-O3", "--runtime", "stub", "--noAssert", "--use", "abort=", "-o", c.out)
+	args := []string{asc, filepath.Join("assembly", "index.ts"), "-O3", "--runtime", "stub", "--noAssert", "--use", "abort=", "-o", c.out}
+	if c.debug {
+		args = append(args, "--debug")
+	}
+	return version, c.run(ctx, nil, node, args...)
 }
 
 // asc finds the AssemblyScript compiler the way Node.js resolves a package. It

@@ -3,12 +3,14 @@ package studio
 import (
 	"context"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"time"
+
+	"github.com/edgereel/edgereel/gamelogic"
+	"github.com/edgereel/edgereel/internal/util/wasmdebug"
 )
 
 // rustTargets lists the supported targets in order of preference. wasm32v1-none is
@@ -34,6 +36,9 @@ func (c *compilation) rust(ctx context.Context) (string, error) {
 		return "", err
 	}
 	env := []string{"RUSTC=" + chain.rustc, "CARGO_TARGET_DIR=" + target}
+	if c.debug {
+		env = append(env, "CARGO_PROFILE_RELEASE_STRIP=debuginfo")
+	}
 	if err := c.run(ctx, env, chain.cargo, "build", "--release", "--target", chain.target); err != nil {
 		return "", err
 	}
@@ -106,20 +111,15 @@ func newest(dir string) (string, error) {
 // keep copies the built module to c.out. The original stays in place for cargo's next
 // build.
 func (c *compilation) keep(built string) error {
-	from, err := os.Open(built)
+	wasm, err := os.ReadFile(built)
 	if err != nil {
-		return fmt.Errorf("open the built module: %w", err)
+		return fmt.Errorf("read the built module: %w", err)
 	}
-	defer from.Close() //nolint:errcheck // it was only read
-	to, err := os.Create(c.out)
-	if err != nil {
-		return fmt.Errorf("write the module: %w", err)
+	// The DWARF of Rust's core library alone exceeds the limit. A module that fits keeps its digest.
+	if len(wasm) > gamelogic.MaxModule {
+		wasm = wasmdebug.WithoutDWARF(wasm)
 	}
-	_, err = io.Copy(to, from)
-	if errClose := to.Close(); err == nil {
-		err = errClose
-	}
-	if err != nil {
+	if err := os.WriteFile(c.out, wasm, 0o666); err != nil { //nolint:gosec // as a compiler would
 		return fmt.Errorf("write the module: %w", err)
 	}
 	return nil

@@ -27,6 +27,9 @@ type Check struct {
 	Checkpoint string        `help:"Save progress to this file, and resume from it if it exists." placeholder:"FILE" type:"path"`
 	Report     string        `help:"Write the report as one HTML file too." placeholder:"FILE.html" type:"path"`
 	JSON       bool          `help:"Print JSON, see docs/cli-json.md."`
+
+	// Temporary is set if Module is deleted after the check, so that commands cannot name it.
+	Temporary bool `kong:"-"`
 }
 
 // Help is shown by --help.
@@ -72,7 +75,11 @@ func (k *Check) Do(ctx context.Context, out io.Writer, p *Progress) error {
 			return fmt.Errorf("read the PAR sheet: %w", err)
 		}
 	}
-	cfg.Budget = k.Budget
+	repeat := repeater{k.Module, k.JSON}
+	if k.Temporary {
+		repeat.module = "game.wasm"
+	}
+	cfg.Budget, cfg.Repeat = k.Budget, repeat.command
 	p.follow(&cfg)
 	if err := k.useCheckpoint(&cfg, p); err != nil {
 		return err

@@ -101,7 +101,7 @@ Examples:
 
 // Do enumerates every draw sequence of the bet mode and prints the report.
 func (e *Exact) Do(ctx context.Context, out io.Writer, p *Progress) error {
-	m, host, err := load(ctx, e.Module)
+	m, host, err := loadForDiagnosis(ctx, e.Module)
 	if err != nil {
 		return err
 	}
@@ -123,6 +123,7 @@ func (e *Exact) Do(ctx context.Context, out io.Writer, p *Progress) error {
 	case err == nil:
 		hint = smallStake(ctx, m, e.Mode, stakeMinor, *float(res.RTP))
 	}
+	err = repeater{e.Module, e.JSON}.report(ctx, m, out, err)
 	if err := errors.Join(err, host.Close()); err != nil {
 		return err
 	}

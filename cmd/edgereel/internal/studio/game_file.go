@@ -18,6 +18,8 @@ type gameFile struct {
 	size    int64
 	content []byte
 	table   *table.File
+
+	diagnose bool // see gamelogic.HostConfig
 }
 
 // openGameFile opens and hashes a game's file. The caller must close it.
@@ -48,7 +50,7 @@ func (f *gameFile) load(ctx context.Context) (gamelogic.Game, io.Closer, error) 
 		}
 		return g, closing(func() error { g.Close(); return f.table.Err() }), nil
 	}
-	host, err := gamelogic.NewHost(ctx, gamelogic.HostConfig{Allow: [][32]byte{f.digest}})
+	host, err := gamelogic.NewHost(ctx, gamelogic.HostConfig{Allow: [][32]byte{f.digest}, Diagnose: f.diagnose})
 	if err != nil {
 		return nil, nil, err
 	}

@@ -53,11 +53,12 @@ func (c *Par) Do(ctx context.Context, out io.Writer, p *Progress) error {
 	if c.Rounds != 0 && c.Rounds < gate.MinSampledRounds {
 		return fmt.Errorf("%w: --rounds must be at least %d", ErrFlag, gate.MinSampledRounds)
 	}
-	m, host, err := load(ctx, c.Module)
+	m, host, err := loadForDiagnosis(ctx, c.Module)
 	if err != nil {
 		return err
 	}
 	sheet, whole, err := c.sheet(ctx, m, p)
+	err = repeater{module: c.Module}.explain(ctx, m, err)
 	if err := errors.Join(err, host.Close()); err != nil {
 		return err
 	}

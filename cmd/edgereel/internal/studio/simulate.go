@@ -38,15 +38,17 @@ type SimulateReport struct {
 	MaxWinX            float64    `json:"max_win_x"`             // largest observed win, per unit of cost
 	FeatureFrequency   float64    `json:"feature_frequency"`     // share of rounds of more than one step
 	FuelMax            int64      `json:"fuel_max"`              // most fuel used by one step
-	RoundsPerCPUSecond float64    `json:"rounds_per_cpu_second"` // speed of this run; all other fields are the same on any machine
+	RoundsPerCPUSecond float64    `json:"rounds_per_cpu_second"` // speed of this run; all other figures are the same on any machine
 	OutcomeDigest      string     `json:"outcome_digest"`        // SHA-256 of the simulation's parameters and every round in order
+	RepeatLargest      string     `json:"repeat_largest"`        // the command that plays the round with the largest win
 }
 
 // Help is shown by --help.
 func (*Simulate) Help() string {
 	return `Plays random rounds on all cores, with the same code as real play and the
 module's declared strategy. The module runs locally and does not need to be
-approved.
+approved. It prints a command that repeats the round with the largest win, or a
+round that fails.
 
 Examples:
   edgereel studio simulate game.wasm --mode base
@@ -55,24 +57,27 @@ Examples:
 
 // Do simulates game rounds and prints their statistics.
 func (s *Simulate) Do(ctx context.Context, out io.Writer, p *Progress) error {
-	m, host, err := load(ctx, s.Module)
+	m, host, err := loadForDiagnosis(ctx, s.Module)
 	if err != nil {
 		return err
 	}
 	stakeMinor, err := analysisStake(m, s.Mode, s.Stake, p)
 	var res proof.SimulateResult
+	cfg := proof.SimulateConfig{
+		Mode: s.Mode, StakeMinor: stakeMinor, Rounds: uint64(s.Rounds), Seed: s.Seed, Checkpoint: s.Resume,
+		CPUTime: cputime.Used, Progress: p.tell,
+	}
 	if err == nil {
-		res, err = proof.Simulate(ctx, m, proof.SimulateConfig{
-			Mode: s.Mode, StakeMinor: stakeMinor, Rounds: uint64(s.Rounds), Seed: s.Seed, Checkpoint: s.Resume,
-			CPUTime: cputime.Used, Progress: p.tell,
-		})
+		res, err = proof.Simulate(ctx, m, cfg)
 		p.end()
 	}
-	hint := ""
+	var hint, largest string
 	if err == nil {
 		hint = smallStake(ctx, m, s.Mode, stakeMinor, res.RTP)
+		largest, err = res.Largest.Script(ctx, m, cfg)
 	}
-	if err := errors.Join(err, host.Close()); err != nil {
+	repeat := repeater{s.Module, s.JSON}
+	if err := errors.Join(repeat.report(ctx, m, out, err), host.Close()); err != nil {
 		return err
 	}
 	if hint != "" {
@@ -82,6 +87,7 @@ func (s *Simulate) Do(ctx context.Context, out io.Writer, p *Progress) error {
 		Schema: 1, ModuleDigest: digestText(res.ModuleDigest), Mode: s.Mode, StakeMinor: stakeMinor, Seed: s.Seed,
 		Rounds: res.Rounds, RTP: res.RTP, RTPCI99: res.RTPCI99, HitFrequency: res.HitFrequency, SD: res.SD, MaxWinX: res.MaxWinX,
 		FeatureFrequency: res.FeatureFrequency, FuelMax: res.FuelMax, RoundsPerCPUSecond: res.RoundsPerCPUSecond, OutcomeDigest: digestText(res.OutcomeDigest),
+		RepeatLargest: repeat.command(largest),
 	}
 	if s.JSON {
 		return printJSON(out, r)
@@ -97,7 +103,8 @@ feature frequency  %.6f
 fuel               %d at most in a step
 speed              %.0f rounds per CPU second
 outcomes           %s
+To repeat the largest win: %s
 `, r.ModuleDigest, r.Rounds, 100*r.RTP, 100*r.RTPCI99[0], 100*r.RTPCI99[1], declared.RTP, r.HitFrequency, r.SD, r.MaxWinX,
-		r.FeatureFrequency, r.FuelMax, r.RoundsPerCPUSecond, r.OutcomeDigest)
+		r.FeatureFrequency, r.FuelMax, r.RoundsPerCPUSecond, r.OutcomeDigest, r.RepeatLargest)
 	return err
 }

@@ -37,10 +37,21 @@ var ErrUnproved = errors.New("not enough evidence to pass")
 // load loads a table game or a Wasm module from a file. A module gets its own
 // gamelogic.Host. The caller must close the returned Closer.
 func load(ctx context.Context, path string) (gamelogic.Game, io.Closer, error) {
+	return loadFile(ctx, path, false)
+}
+
+// loadForDiagnosis is like load, but the error of a failed step has its functions and its round,
+// which repeater.explain turns into a command.
+func loadForDiagnosis(ctx context.Context, path string) (gamelogic.Game, io.Closer, error) {
+	return loadFile(ctx, path, true)
+}
+
+func loadFile(ctx context.Context, path string, diagnose bool) (gamelogic.Game, io.Closer, error) {
 	f, err := openGameFile(ctx, path)
 	if err != nil {
 		return nil, nil, err
 	}
+	f.diagnose = diagnose
 	game, host, err := f.load(ctx)
 	if err != nil {
 		f.close()

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/edgereel/edgereel/gamelogic"
+	"github.com/edgereel/edgereel/internal/util/roundscript"
 )
 
 // Try holds the flags of `edgereel studio try`.
@@ -22,6 +23,7 @@ type Try struct {
 	Round  uint64   `help:"Number of the first round to play (default ${default})." default:"1" placeholder:"N"`
 	Rounds Count    `help:"Number of rounds to play, or with --until the most to search (default 1, with --until 1e6)." placeholder:"N"`
 	Until  string   `help:"Play silently until a round matches, and show it: win, x=N (pays N stakes), step=K (has K steps), or the name of a feature." placeholder:"WHAT"`
+	Repeat string   `help:"Play the round that try, simulate or check printed; @FILE reads it from a file." placeholder:"ROUND"`
 	Choice []string `help:"Action to take whenever it is offered: ACTION, or ACTION=N for one of its choices." placeholder:"ACTION=N"`
 	Watch  string   `help:"Rebuild and replay the same draws whenever DIR or a file in it changes." placeholder:"DIR" type:"path"`
 	Build  string   `help:"Shell command that builds the module; default is studio build, if DIR is a project." placeholder:"CMD"`
@@ -52,6 +54,9 @@ type TryReport struct {
 	UnitStake   int64 `json:"unit_stake,omitempty"`   // the stake that amounts in the presentation are for
 	WinFraction int64 `json:"win_fraction,omitempty"` // win beyond win_minor, over 8799558768000000
 	WonFraction int64 `json:"won_fraction,omitempty"` // likewise for won_minor
+
+	// Repeat is the command that plays the round. It is on the last line of a round that fails or that --until found.
+	Repeat string `json:"repeat,omitempty"`
 }
 
 // TryDraw is one draw of a step.
@@ -82,6 +87,10 @@ grid) and "feature" (a name). Anything else is printed unchanged.
 with NAME whose value is not 0, false or empty. It treats - and _ as equal.
 "--until feature" finds a round with more than one step.
 
+A round that fails, or that --until finds, comes with a --repeat command. That
+plays the same moves and draws, also after a rebuild. Replace try with preview in
+the command to see the round in the browser.
+
 With --watch, the module is rebuilt whenever a file changes, and the displayed
 round is replayed with the same draws. If the directory is not a project and
 --build is not set, the command waits for another tool to rebuild the module.
@@ -92,6 +101,7 @@ Examples:
   edgereel studio try game.wasm
   edgereel studio try game.wasm --mode base --until free-spins --seed 7
   edgereel studio try game.wasm --until x=50 --json | jq .presentation
+  edgereel studio try game.wasm --repeat base,100,spin:5.5.5
   edgereel studio try owl-run --watch owl-run
   edgereel studio try build/game.wasm --watch src --build "make"`
 }
@@ -111,7 +121,8 @@ type tryRun struct {
 	until   condition
 	choices map[string]uint32
 	p       *Progress
-	project string // project directory to build, or ""
+	project string             // project directory to build, or ""
+	script  *roundscript.Round // of --repeat, or nil
 }
 
 // Do plays rounds and prints them. With --watch, it runs until ctx is done.
@@ -132,6 +143,15 @@ func (t *Try) Do(ctx context.Context, c Console, p *Progress) error {
 	if t.Round == 0 {
 		return fmt.Errorf("%w: --round must be at least 1", ErrFlag)
 	}
+	if t.Repeat != "" {
+		if t.Mode != "" || t.Until != "" || t.Rounds != 0 || t.Round != 1 || len(t.Choice) > 0 {
+			return fmt.Errorf("%w: --repeat names a round and its moves, so omit --mode, --until, --round, --rounds and --choice", ErrFlag)
+		}
+		if x.script, err = readScript(t.Repeat); err != nil {
+			return err
+		}
+		t.Mode, t.Stake = x.script.Mode, cmp.Or(t.Stake, x.script.StakeMinor)
+	}
 	x.findProject()
 	if t.Watch != "" {
 		return x.watch(ctx)
@@ -145,7 +165,7 @@ func (t *Try) Do(ctx context.Context, c Console, p *Progress) error {
 // once loads the module, plays the requested rounds and unloads the module. If a draw
 // log is given, its random draws are replayed and new draws are added to it.
 func (x *tryRun) once(ctx context.Context, log *drawLog) error {
-	m, host, err := load(ctx, x.Module)
+	m, host, err := loadForDiagnosis(ctx, x.Module)
 	if err != nil {
 		return err
 	}
@@ -158,6 +178,11 @@ func (x *tryRun) rounds(ctx context.Context, m gamelogic.Game, log *drawLog) err
 	stakeMinor, err := stake(m, mode, x.Stake)
 	if err != nil {
 		return err
+	}
+	if x.script != nil {
+		if err := checkMoves(m.Manifest(), x.script); err != nil {
+			return err
+		}
 	}
 	for name, choice := range x.choices {
 		a, ok := m.Manifest().Action(name)
@@ -187,7 +212,11 @@ func (x *tryRun) rounds(ctx context.Context, m gamelogic.Game, log *drawLog) err
 		many = 1
 	}
 	for round := first; round < first+many; round++ {
-		if err := g.show(ctx, round); err != nil {
+		err := g.show(ctx, round)
+		if log != nil && (log.round == 0 || log.round == round) {
+			log.keep(round, g.latest.Steps, err)
+		}
+		if err != nil {
 			return err
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/edgereel/edgereel/gamelogic"
+	"github.com/edgereel/edgereel/internal/util/roundscript"
 )
 
 // ErrFlag means that a flag of `studio try` has an invalid value.
@@ -22,11 +23,14 @@ const domainTry = "edgereel/try/1"
 
 // tryGame plays rounds of one loaded game. It is not safe for concurrent use.
 type tryGame struct {
-	x          *tryRun
-	m          gamelogic.Game
-	mode       string
-	stakeMinor int64
-	log        *drawLog
+	x            *tryRun
+	m            gamelogic.Game
+	mode         string
+	stakeMinor   int64
+	log          *drawLog
+	latest       roundscript.Round // what the latest round has played so far
+	departed     bool              // the round has left the script of --repeat
+	foundFailure bool              // the search stopped at a round that fails with the declared moves
 }
 
 // drawLog stores the random draws of each step of one round, so that the round can be
@@ -34,15 +38,23 @@ type tryGame struct {
 // draws also depend on the module's digest.
 type drawLog struct {
 	round uint64
-	steps [][]uint32
+	steps []roundscript.Step
+}
+
+// keep stores a round's steps. A build that fails does not replace those of an earlier build.
+func (l *drawLog) keep(round uint64, steps []roundscript.Step, err error) {
+	if l.round == 0 || err == nil {
+		l.round, l.steps = round, steps
+	}
 }
 
 // played is one step that was played.
 type played struct {
-	step int
-	st   gamelogic.Step
-	out  gamelogic.Outcome
-	err  error
+	step  int
+	st    gamelogic.Step
+	out   gamelogic.Outcome
+	err   error
+	draws []gamelogic.Draw
 }
 
 // won returns the round's win, including this step.
@@ -60,53 +72,94 @@ func (g *tryGame) stream(round uint64) *gamelogic.Stream {
 }
 
 // round plays a game round and passes each step to the callback, including a step that
-// fails.
+// fails. That step has no action if the round failed before a move was chosen.
 func (g *tryGame) round(ctx context.Context, round uint64, decide decider, tell func(played) error) error {
 	stream := g.stream(round)
-	st := gamelogic.Step{Mode: g.mode, Action: g.m.Manifest().Actions[0].Name, StakeMinor: g.stakeMinor}
+	g.latest = roundscript.Round{Mode: g.mode, StakeMinor: g.stakeMinor}
+	var offered []string
+	if s := g.x.script; s != nil {
+		g.latest.State, g.latest.WonMinor, offered = s.State, s.WonMinor, s.Offered
+		g.latest.Offered = offered
+	}
+	st := gamelogic.Step{Mode: g.mode, StakeMinor: g.stakeMinor, State: g.latest.State, WonMinor: g.latest.WonMinor}
 	for step := 1; ; step++ {
-		out, err := g.step(ctx, &st, stream, round, step)
-		if err := errors.Join(err, tell(played{step, st, out, err})); err != nil {
+		p := played{step: step, st: st}
+		if p.st.Action, p.st.Choice, p.err = g.move(ctx, step, st, offered, decide); p.err == nil {
+			g.play(ctx, &p, stream, round)
+		}
+		if err := errors.Join(p.err, tell(p)); err != nil {
 			return fmt.Errorf("round %d, step %d: %w", round, step, err)
 		}
-		if out.Closed {
+		if p.out.Closed {
 			return nil
 		}
-		if step == gamelogic.MaxRoundSteps {
-			return fmt.Errorf("round %d does not close within %d steps", round, step)
-		}
-		st.AddWin(out.WinMinor, out.WinFraction)
-		st.State = out.State
-		if st.Action, st.Choice, err = decide(ctx, st, out.NextActions); err != nil {
-			return fmt.Errorf("round %d, after step %d: %w", round, step, err)
-		}
+		st.AddWin(p.out.WinMinor, p.out.WinFraction)
+		st.State, offered = p.out.State, p.out.NextActions
 	}
 }
 
-// step plays one game step. It reuses the draws recorded before the last rebuild if
-// the module still accepts all of them. Otherwise it takes new draws from the stream.
-func (g *tryGame) step(ctx context.Context, st *gamelogic.Step, stream *gamelogic.Stream, round uint64, step int) (gamelogic.Outcome, error) {
-	if g.log != nil && g.log.round == round && step <= len(g.log.steps) {
-		values := g.log.steps[step-1]
-		st.Draws = gamelogic.NewScriptedDraws(values)
-		out, err := g.m.Play(ctx, *st)
-		if len(st.Draws.Log()) == len(values) && err == nil {
-			stream.Step() // advance the stream anyway, so that replaying does not shift later steps' draws
-			return out, nil
-		}
-		g.log.steps = g.log.steps[:step-1] // the rebuilt module draws differently from here on
+var errEndless = fmt.Errorf("the round does not close within %d steps", gamelogic.MaxRoundSteps)
+
+// modulesFault reports whether a round failed because of the module.
+func modulesFault(err error) bool {
+	return gamelogic.IncidentKind(err) != "" || errors.Is(err, errEndless)
+}
+
+// move returns the move of --repeat if it is offered, and otherwise lets decide choose.
+func (g *tryGame) move(ctx context.Context, step int, st gamelogic.Step, offered []string, decide decider) (string, uint32, error) {
+	switch s := g.x.script; {
+	case step > gamelogic.MaxRoundSteps:
+		return "", 0, errEndless
+	case s != nil && step <= len(s.Steps) && (step == 1 || slices.Contains(offered, s.Steps[step-1].Action)):
+		return s.Steps[step-1].Action, s.Steps[step-1].Choice, nil
+	case len(st.State) == 0:
+		return g.m.Manifest().Actions[0].Name, 0, nil
 	}
-	st.Draws = stream.Step()
-	out, err := g.m.Play(ctx, *st)
-	if g.log != nil && err == nil && step == len(g.log.steps)+1 && (g.log.round == round || step == 1) {
-		g.log.round = round
-		var values []uint32
-		for _, d := range st.Draws.Log() {
-			values = append(values, d.Value)
-		}
-		g.log.steps = append(g.log.steps, values)
+	return decide(ctx, st, offered)
+}
+
+// play plays one step. It uses the draws of --repeat, or those from before the last rebuild,
+// wherever they fit, and takes the others from the stream.
+func (g *tryGame) play(ctx context.Context, p *played, stream *gamelogic.Stream, round uint64) {
+	var recorded []roundscript.Step
+	if g.x.script != nil {
+		recorded = g.x.script.Steps
+	} else if g.log != nil && g.log.round == round {
+		recorded = g.log.steps
 	}
-	return out, err
+	fresh := stream.Step()
+	p.st.Draws = fresh
+	if p.step <= len(recorded) {
+		_ = fresh.Claim(g.m.Digest()) // the draws are unused, and were derived for this game
+		p.st.Draws = gamelogic.NewScript().StepFunc(recorded[p.step-1].Source(func(bound uint32) uint32 {
+			value, _ := fresh.Draw(bound) // the host refuses a bound of 0 earlier
+			return value
+		}))
+	}
+	p.out, p.err = g.m.Play(ctx, p.st)
+	p.draws = p.st.Draws.Log()
+	now := roundscript.Step{Action: p.st.Action, Choice: p.st.Choice, Values: p.st.Draws.Values()}
+	g.latest.Steps, g.latest.Offered = append(g.latest.Steps, now), nil
+	if g.x.script != nil && !g.departed {
+		g.departed = g.reportDeparture(p, now, recorded)
+	}
+}
+
+// reportDeparture warns and returns true if a step differs from the script of --repeat.
+func (g *tryGame) reportDeparture(p *played, now roundscript.Step, recorded []roundscript.Step) bool {
+	switch {
+	case p.step > len(recorded):
+		g.x.p.say("the recorded round ends before step %d, so the rest has new draws", p.step)
+	case now.Action != recorded[p.step-1].Action:
+		g.x.p.say("the round differs from step %d on, where this build does not offer %s", p.step, recorded[p.step-1].Action)
+	case p.err == nil && !slices.Equal(now.Values, recorded[p.step-1].Values):
+		g.x.p.say("the round differs from step %d on, where this build makes other draws; the recorded ones are used where they fit", p.step)
+	case p.out.Closed && p.step < len(recorded):
+		g.x.p.say("the round differs: this build closes it after %d of its %d steps", p.step, len(recorded))
+	default:
+		return false
+	}
+	return true
 }
 
 // decider picks the next action and choice in an open round.
@@ -126,15 +179,18 @@ func (g *tryGame) declared(ctx context.Context, st gamelogic.Step, offered []str
 	return offered[0], 0, nil // table games offer no choices
 }
 
-// find plays silently and returns the number of the first round that matches --until.
+// find plays silently and returns the number of the first round that matches --until or fails.
 func (g *tryGame) find(ctx context.Context, first, many uint64) (uint64, error) {
 	for round := first; round < first+many; round++ {
 		last, shown := played{}, false
-		err := g.quiet().round(ctx, round, g.declared, func(p played) error {
+		err := g.round(ctx, round, g.declared, func(p played) error {
 			last = p
 			shown = shown || g.x.until.shown(p.out.Presentation)
 			return ctx.Err()
 		})
+		if g.foundFailure = modulesFault(err); g.foundFailure {
+			return round, nil
+		}
 		if err != nil {
 			return 0, err
 		}
@@ -146,13 +202,6 @@ func (g *tryGame) find(ctx context.Context, first, many uint64) (uint64, error) 
 	g.x.p.end()
 	g.x.p.say("none of %d rounds matches %q: raise --rounds or try another --seed", many, g.x.Until)
 	return 0, ErrNo
-}
-
-// quiet returns a copy of g that does not log draws.
-func (g *tryGame) quiet() *tryGame {
-	q := *g
-	q.log = nil
-	return &q
 }
 
 // condition is the parsed value of --until. The zero value disables the search.

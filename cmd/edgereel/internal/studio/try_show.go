@@ -15,6 +15,8 @@ import (
 	"text/tabwriter"
 
 	"github.com/edgereel/edgereel/gamelogic"
+	"github.com/edgereel/edgereel/internal/util/roundscript"
+	"github.com/edgereel/edgereel/internal/util/termtext"
 )
 
 // field is one top-level field of a presentation.
@@ -61,8 +63,23 @@ func (f field) nothing() bool {
 	return slices.Contains([]string{`0`, `"0"`, `""`, `false`, `null`, `[]`, `{}`}, string(f.value))
 }
 
-// show plays a round and prints its steps.
+// show plays a round and prints it. If the module fails, the error says how to repeat the round.
 func (g *tryGame) show(ctx context.Context, round uint64) error {
+	g.x.p.end()
+	err := g.showSteps(ctx, round)
+	if modulesFault(err) {
+		return &roundError{err, g.command()}
+	}
+	if err == nil && g.x.until.search() && !g.x.JSON {
+		_, err = fmt.Fprintf(g.x.c.Out, "To repeat the round: %s\n", g.command())
+	}
+	return err
+}
+
+// command returns the command that repeats the latest round.
+func (g *tryGame) command() string { return repeater{g.x.Module, g.x.JSON}.command(g.latest.String()) }
+
+func (g *tryGame) showSteps(ctx context.Context, round uint64) error {
 	if g.x.JSON {
 		return g.round(ctx, round, g.decide, func(p played) error { return printJSON(g.x.c.Out, g.report(round, p)) })
 	}
@@ -71,8 +88,14 @@ func (g *tryGame) show(ctx context.Context, round uint64) error {
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(g.x.c.Out, "round %d of seed %d: %s %s, mode %s, stake %d, cost %s\n",
-		round, g.x.Seed, g.m.Manifest().ID, g.m.Manifest().Release, g.mode, g.stakeMinor, AmountText(costMinor, costFraction))
+	title := fmt.Sprintf("round %d of seed %d", round, g.x.Seed)
+	if s := g.x.script; s != nil {
+		if title = "repeated round"; len(s.State) > 0 {
+			title += fmt.Sprintf(", from state %x", s.State)
+		}
+	}
+	fmt.Fprintf(g.x.c.Out, "%s: %s %s, mode %s, stake %d, cost %s\n",
+		title, g.m.Manifest().ID, g.m.Manifest().Release, g.mode, g.stakeMinor, AmountText(costMinor, costFraction))
 	if unit := g.m.Manifest().UnitStake; unit != 0 && unit != g.stakeMinor {
 		fmt.Fprintf(g.x.c.Out, "amounts in the presentation are for the unit stake of %d\n", unit)
 	}
@@ -94,7 +117,7 @@ func (g *tryGame) show(ctx context.Context, round uint64) error {
 // the declared strategy.
 func (g *tryGame) decide(ctx context.Context, st gamelogic.Step, offered []string) (string, uint32, error) {
 	action, choice, err := g.declared(ctx, st, offered)
-	if err != nil || !g.x.c.Terminal || g.x.JSON || g.x.Watch != "" {
+	if err != nil || !g.x.c.Terminal || g.x.JSON || g.x.Watch != "" || g.foundFailure {
 		return action, choice, err
 	}
 	if slices.ContainsFunc(offered, func(name string) bool { _, ok := g.x.choices[name]; return ok }) {
@@ -146,17 +169,17 @@ func (g *tryGame) offers(actions []string) string {
 }
 
 func answer(action string, choice uint32) string {
-	if choice == 0 {
-		return action
-	}
-	return fmt.Sprintf("%s=%d", action, choice)
+	return roundscript.Step{Action: action, Choice: choice}.Move()
 }
 
 func (g *tryGame) print(p played) error {
+	if p.st.Action == "" {
+		return nil
+	}
 	var b bytes.Buffer
 	fmt.Fprintf(&b, "step %d: %s\n", p.step, answer(p.st.Action, p.st.Choice))
 	var draws []string
-	for _, d := range p.st.Draws.Log() {
+	for _, d := range p.draws {
 		draws = append(draws, fmt.Sprintf("%d of %d", d.Value, d.Bound))
 	}
 	if len(draws) > 0 {
@@ -188,7 +211,7 @@ func present(w io.Writer, presentation []byte) {
 	fields, ok := fieldsOf(presentation)
 	if !ok {
 		if json.Valid(presentation) {
-			fmt.Fprintf(w, "  shown  %s\n", presentation)
+			fmt.Fprintf(w, "  shown  %s\n", termtext.Line(string(presentation)))
 			return
 		}
 		fmt.Fprintf(w, "  shown  %s\n", hex.EncodeToString(presentation))
@@ -203,7 +226,7 @@ func present(w io.Writer, presentation []byte) {
 			printGrid(w, grid)
 		case (f.name == "wins" || f.name == "lines") && json.Unmarshal(f.value, &list) == nil:
 			for _, win := range list {
-				fmt.Fprintf(w, "  pays   %s\n", flat(win))
+				fmt.Fprintf(w, "  pays   %s\n", termtext.Line(flat(win)))
 			}
 		case f.name == "falls" && json.Unmarshal(f.value, &list) == nil:
 			for i, fall := range list {
@@ -211,13 +234,13 @@ func present(w io.Writer, presentation []byte) {
 				present(w, fall)
 			}
 		case f.name == "feature":
-			fmt.Fprintf(w, "  shows  %s\n", f.text())
+			fmt.Fprintf(w, "  shows  %s\n", termtext.Line(f.text()))
 		case f.name != "v" && f.name != "win":
 			rest = append(rest, f.name+" "+flat(f.value))
 		}
 	}
 	if len(rest) > 0 {
-		fmt.Fprintf(w, "  shown  %s\n", strings.Join(rest, ", "))
+		fmt.Fprintf(w, "  shown  %s\n", termtext.Line(strings.Join(rest, ", ")))
 	}
 }
 
@@ -234,7 +257,7 @@ func printGrid(w io.Writer, reels [][]json.RawMessage) {
 		for _, reel := range reels {
 			cell := "-"
 			if row < len(reel) {
-				cell = flat(reel[row])
+				cell = termtext.Line(flat(reel[row]))
 			}
 			fmt.Fprintf(table, "%s\t", cell)
 		}
@@ -287,9 +310,12 @@ func (g *tryGame) report(round uint64, p played) *TryReport {
 	}
 	r.WonMinor, r.WonFraction = p.won()
 	if p.err != nil {
-		r.Incident = p.err.Error()
+		r.Incident = incidentText(p.err)
 	}
-	for i, d := range p.st.Draws.Log() {
+	if modulesFault(p.err) || p.out.Closed && g.x.until.search() {
+		r.Repeat = g.command()
+	}
+	for i, d := range p.draws {
 		r.Draws = append(r.Draws, TryDraw{uint32(i), d.Bound, d.Value})
 	}
 	for _, name := range p.out.NextActions {

@@ -1,0 +1,70 @@
+package gate
+
+import (
+	"context"
+
+	"github.com/edgereel/edgereel/gamelogic/proof"
+	"github.com/edgereel/edgereel/internal/util/roundscript"
+)
+
+// These limits keep the report of a module that fails everywhere small and quick.
+const (
+	maxRepeatedFailures = 8
+	maxScriptBytes      = 64 << 10
+)
+
+// repeatFailures gives each check that failed on a round the command that plays that round.
+func (c *checker) repeatFailures(ctx context.Context) {
+	left := maxRepeatedFailures
+	for i := range c.r.Checks {
+		result := &c.r.Checks[i]
+		script := c.scripts[result.Detail]
+		if script == "" || left == 0 {
+			continue
+		}
+		left--
+		if result.Stage != StageFuzz { // no round leads to a fuzzed step
+			script = proof.FailingRound(ctx, c.game, script)
+		}
+		switch {
+		case script == "":
+		case c.cfg.Repeat != nil:
+			result.Repeat = c.cfg.Repeat(script)
+		case len(script) <= maxScriptBytes:
+			result.Repeat = roundscript.Command("game.wasm", script)
+		}
+	}
+}
+
+// repeatLargestWins gives each simulated mode the command that plays its largest win.
+func (c *checker) repeatLargestWins(ctx context.Context) error {
+	for _, s := range c.modes {
+		if c.cfg.Repeat == nil || c.r.BudgetSpent || s.tally == nil {
+			continue
+		}
+		best := s.tally.Runs[0]
+		for _, r := range s.tally.Runs {
+			if r.Result.Largest.WinMinor > best.Result.Largest.WinMinor {
+				best = r
+			}
+		}
+		if best.Result.Largest.WinMinor == 0 {
+			continue
+		}
+		script, err := best.Result.Largest.Script(ctx, c.game, c.simulateConfig(s, best))
+		if err != nil {
+			return err
+		}
+		s.report.Simulated.RepeatLargest = c.cfg.Repeat(script)
+	}
+	return context.Cause(ctx)
+}
+
+// withRound attaches the round that consists of the samples and a last step to that step's error.
+func withRound(err error, before []*sample, last *sample) error {
+	r := roundscript.Round{Mode: last.step.Mode, StakeMinor: last.step.StakeMinor}
+	for _, s := range append(before, last) {
+		r.Steps = append(r.Steps, roundscript.Step{Action: s.step.Action, Choice: s.step.Choice, Values: s.values})
+	}
+	return roundscript.Attach(err, r)
+}
