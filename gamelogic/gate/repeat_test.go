@@ -19,6 +19,7 @@ func rareTrap(choice, bound int32) *tiny.Game {
 	pick := tiny.If(tiny.Times(is(tiny.Load(tiny.State), 7), is(tiny.Load(tiny.Choice), choice)), rare, pay)
 	g := tiny.New(tiny.If(tiny.Load(tiny.StateLength), pick, tiny.Open(tiny.I32(0), tiny.Draw(50), 1<<2)))
 	g.Manifest.Actions[1].Choices = 2
+	g.Manifest.ID, g.Manifest.Name, g.Manifest.Modes[0].MaxWinX = "coin", "Coin", 1
 	return g
 }
 
@@ -26,6 +27,8 @@ func TestCheck_RepeatsTheFailingRound(t *testing.T) {
 	t.Parallel()
 	badAdvice := rareTrap(2, 1)
 	badAdvice.Advise = tiny.If(tiny.Equal(tiny.Load(tiny.State), tiny.I32(7)), tiny.Trap(), tiny.I32(2))
+	largeOpening := rareTrap(1, 50_000)
+	largeOpening.Play = tiny.Join(tiny.Keep(tiny.If(tiny.Load(tiny.StateLength), tiny.I32(0), tiny.Draw(1<<30))), largeOpening.Play)
 	for name, c := range map[string]struct {
 		game      *tiny.Game
 		maxLeaves uint64
@@ -36,7 +39,7 @@ func TestCheck_RepeatsTheFailingRound(t *testing.T) {
 		"advice":     {badAdvice, 1, `spin:7`},
 		"exact":      {rareTrap(1, 50_000), 0, `spin:7,pick=1:49999`},
 		"rounds":     {rareTrap(0, 200), 1, `spin:7,pick:199`},
-		"strategies": {rareTrap(1, 2000), 1, `spin:7,pick=1:1999`},
+		"strategies": {largeOpening, 0, `spin:\d+\.7,pick=1:49999`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r, err := gate.Check(t.Context(), gate.Config{Wasm: c.game.Build(), PAR: []byte(coinPAR), Rounds: 60_000, Seed: 1, MaxLeaves: c.maxLeaves})

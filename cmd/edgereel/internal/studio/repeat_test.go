@@ -78,6 +78,7 @@ func TestRepeat_SurvivesARebuild(t *testing.T) {
 }
 
 func TestRepeat_LargestWin(t *testing.T) {
+	tier.CI(t)
 	wins := func(command string, wantX float64) {
 		t.Helper()
 		out, warnings, err := tryText(t, Try{Module: cometSpins, Repeat: scriptIn(command), JSON: true})
