@@ -36,19 +36,8 @@ func TestLaunch(t *testing.T) {
 	tier.CI(t)
 	t.Parallel()
 	loopback.Simulate(t, func(t *testing.T) {
-		serveBrowsers := func(cfg *config.Config) {
-			dir, address := t.TempDir(), freeAddrs(t, 1)[0]
-			cfg.Browser = config.Browser{Address: address, Cert: filepath.Join(dir, "cert"), Key: filepath.Join(dir, "key"), GamesURL: "https://*.games.example"}
-			cfg.Limits.RatePerSecond, cfg.Limits.Burst = 1e6, 1e6
-			for i := range cfg.Peers {
-				if cfg.Peers[i].Node == cfg.Node {
-					cfg.Peers[i].Browser = "https://" + address
-				}
-			}
-			showToBrowsers(t, cfg)
-		}
-		c := launchCluster{newClusterWith(t, serveBrowsers)}
-		c.startEdge(t, "edge", serveBrowsers)
+		c := launchCluster{newClusterWith(t, serveBrowsers(t))}
+		c.startEdge(t, "edge", serveBrowsers(t))
 		c.newPlayer(t, "lena", "us-east", 10_000)
 		c.setBrand(t, &edgereelv1.SetBrandRequest{FrameOrigins: []string{"https://casino.example"}})
 		loopback.Step(t, "refusals", c.testRefusals)
@@ -68,6 +57,20 @@ func TestLaunch(t *testing.T) {
 		loopback.Step(t, "casino token", c.testCasinoToken)
 		loopback.Step(t, "demo and failover", c.testDemoAndFailover)
 	})
+}
+
+func serveBrowsers(t *testing.T) func(*config.Config) {
+	return func(cfg *config.Config) {
+		dir, address := t.TempDir(), freeAddrs(t, 1)[0]
+		cfg.Browser = config.Browser{Address: address, Cert: filepath.Join(dir, "cert"), Key: filepath.Join(dir, "key"), GamesURL: "https://*.games.example"}
+		cfg.Limits.RatePerSecond, cfg.Limits.Burst = 1e6, 1e6
+		for i := range cfg.Peers {
+			if cfg.Peers[i].Node == cfg.Node {
+				cfg.Peers[i].Browser = "https://" + address
+			}
+		}
+		showToBrowsers(t, cfg)
+	}
 }
 
 func (c launchCluster) setBrand(t *testing.T, req *edgereelv1.SetBrandRequest) {

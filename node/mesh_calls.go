@@ -85,7 +85,7 @@ var meshMethods = map[string]func(*Node, meshCall) ([]byte, error){
 		return peers.ServeHello(n.replicas, n.registryLog, c.peer, c.body)
 	},
 	peers.MethodHas: func(n *Node, c meshCall) ([]byte, error) {
-		return peers.ServeHas(n.releases, n.keys.View().Ring, c.body)
+		return peers.ServeHas(n.releases, n.keys.View().Ring, n.blobs, c.body)
 	},
 }
 

@@ -205,7 +205,7 @@ func (n *Node) startCanary() error {
 
 func (n *Node) distribution() catalog.Distribution {
 	return catalog.Distribution{
-		Config: &n.cfg, Replicas: n.replicas, Roster: n.roster, Peers: n.peers, Releases: n.releases, Now: n.now,
+		Config: &n.cfg, Replicas: n.replicas, Roster: n.roster, Peers: n.peers, Releases: n.releases, Blobs: n.blobs, Now: n.now,
 		TablesActivated: func() bool { return n.registry.State().KeepsAlarms() }, // both came with the same rules
 	}
 }
@@ -221,7 +221,7 @@ func (n *Node) newStudioService() (*catalog.StudioService, error) {
 	}
 	p, err := push.New(push.Config{
 		Blobs: n.blobs, Registry: n.registry, Gate: gate, FloorRTP: n.cfg.Limits.FloorRTP, MarginRTP: n.cfg.Limits.RTPMargin, AwaitMeter: n.distribution().AwaitMeter,
-		Quota: push.QuotaOf(n.cfg.Limits), Fetch: n.releases.Ensure, AwaitTables: n.distribution().AwaitTables,
+		Quota: push.QuotaOf(n.cfg.Limits), Fetch: n.releases.Ensure, AwaitTables: n.distribution().AwaitTables, AwaitRevisions: n.distribution().AwaitRevisions,
 		Background: &push.Background{Node: n.cfg.Node, Budget: n.cfg.ReleaseChecks.Budget(), Progress: runner.Progress},
 		Rand:       n.opts.Rand, Now: n.now, Logger: n.log,
 	})

@@ -136,6 +136,8 @@ type Config struct {
 	ProveRound func(ctx context.Context, round wallet.Ref, game string, minSeq uint64) (string, error)
 	// PageURL returns the page that plays a module. If it is nil, games cannot be launched.
 	PageURL func(operator, game, moduleDigest string) string
+	// Revision returns the live revision of a module's release, or "". It may be nil.
+	Revision func(game, moduleDigest string) string
 	// AllowedOrigins lists the origins of the web pages that may call the API.
 	AllowedOrigins []string
 	RatePerSecond  float64

@@ -198,11 +198,15 @@ func (l launches) grantAccess(ctx context.Context, key string) (*edgereelv1.Game
 	if err != nil {
 		return nil, fmt.Errorf("sign a player token: %w", err)
 	}
+	revision := ""
+	if l.cfg.Revision != nil {
+		revision = l.cfg.Revision(launch.Game, checked.GetModuleDigest())
+	}
 	return &edgereelv1.GameAccess{
 		Token: text, ExpiresInMs: start.Add(ttl).UnixMilli() - now.UnixMilli(), EndsInMs: launch.EndsAtMS - now.UnixMilli(),
 		Wallet: launch.Wallet, Game: launch.Game, Language: launch.Language, LobbyUrl: string(launch.LobbyURL), Demo: launch.DemoCurrency != "",
 		PageUrl: l.cfg.PageURL(claims.Operator, launch.Game, checked.GetModuleDigest()), ModuleDigest: checked.GetModuleDigest(),
-		CashierUrl: string(launch.CashierURL),
+		CashierUrl: string(launch.CashierURL), Revision: revision,
 	}, nil
 }
 

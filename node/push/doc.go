@@ -8,6 +8,9 @@
 // report. Pushing an accepted module again returns the existing record. The gateway,
 // not this package, decides who may push.
 //
+// The same module with another front end or other rules becomes a revision of its release,
+// without another check. Its PAR sheet may differ from the checked one only in the rules.
+//
 // # Concurrency
 //
 // A [Service] is safe for concurrent use. It admits one module at a time and tells other

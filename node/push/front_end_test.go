@@ -2,6 +2,7 @@ package push_test
 
 import (
 	"crypto/sha256"
+	"errors"
 	"slices"
 	"testing"
 	"testing/fstest"
@@ -54,5 +55,15 @@ func TestPush_FrontEnd(t *testing.T) {
 	s.refused(push(other, good), no, "signature_invalid")
 	if digest := sha256.Sum256(good); !s.blobs.Has(digest) || !slices.Contains(s.ledger.State().Hold().Blobs, digest) {
 		t.Error("the front end is not among the files that voters keep and back up")
+	}
+
+	s.submit(registry.Op{Version: 6, Person: "root", Found: &registry.Found{}})
+	s.refused(push(good, other), no, "signature_invalid")
+	s.refused(push(broken, broken), no, "invalid")
+	if err := errors.Join(push(other, other), push(nil, nil)); err != nil {
+		t.Fatal(err)
+	}
+	if r := s.ledger.State().Release("comet-spins", "1.0.0").Revisions; r[0].Phase != registry.Checked || r[1].Phase != registry.NeedsReview {
+		t.Errorf("a revision with another front end is %s, and one without any is %s", r[0].Phase, r[1].Phase)
 	}
 }

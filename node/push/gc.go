@@ -70,11 +70,11 @@ func (s *Service) Expire(digests ...blobs.Digest) {
 	}
 }
 
-// Collect deletes abandoned uploads and large unused blobs every minute, until ctx is done.
-// Otherwise they would take up disk space until the next upload.
+// Collect deletes abandoned uploads, large unused blobs and the files of rejected revisions every
+// minute, until ctx is done. Otherwise they would take up disk space until the next upload.
 func (s *Service) Collect(ctx context.Context) {
 	for wait.For(ctx, time.Minute) {
-		if err := errors.Join(s.cfg.Blobs.ExpireUploads(), s.keep.sweep(blobs.LargeBytes)); err != nil {
+		if err := errors.Join(s.cfg.Blobs.ExpireUploads(), s.keep.sweep(blobs.LargeBytes), s.keep.sweepRejected()); err != nil {
 			s.cfg.Logger.Warn("cannot delete expired uploads", "error", err)
 		}
 	}
@@ -152,12 +152,41 @@ func (k *keeper) sweep(minBytes int64) error {
 	return k.discard(old...)
 }
 
-// referenced returns the blobs that recorded releases need. A rejected release needs
+// sweepRejected treats the files of rejected revisions like unused uploads. Most voters have
+// fetched them from a peer, and so have no upload time for them yet.
+func (k *keeper) sweepRejected() error {
+	var unused []blobs.Digest
+	state := k.registry.State()
+	needed := referenced(state)
+	for _, r := range state.ReleasesAndRevisions() {
+		if r.Revises() == "" || r.Phase != registry.Rejected {
+			continue
+		}
+		for _, file := range r.SignedFiles() {
+			if d := blobs.Digest(file); !needed[d] && k.store.Has(d) {
+				unused = append(unused, d)
+			}
+		}
+	}
+	if len(unused) == 0 {
+		return nil
+	}
+	k.mu.Lock()
+	for _, d := range unused {
+		if _, known := k.arrived[d]; !known {
+			k.arrived[d] = k.now()
+		}
+	}
+	k.mu.Unlock()
+	return k.sweep(0)
+}
+
+// referenced returns the blobs that releases and revisions need. A rejected one needs
 // only its report, and a draft that no voter checks needs nothing, because the next push
 // uploads everything again.
 func referenced(s *registry.State) map[blobs.Digest]bool {
 	kept := map[blobs.Digest]bool{}
-	for _, r := range s.Releases("") {
+	for _, r := range s.ReleasesAndRevisions() {
 		kept[blobs.Digest(r.Report)] = true
 		if r.Checking() || r.Phase != registry.Draft && r.Phase != registry.Rejected {
 			kept[blobs.Digest(r.Module)], kept[blobs.Digest(r.Envelope)], kept[blobs.Digest(r.ParSheet)] = true, true, true

@@ -119,10 +119,12 @@ func (p *pushed) run(ctx context.Context) error {
 	return p.follow(ctx, r)
 }
 
-// begin admits a new module and returns its recorded release. Unless the voters check it in
-// the background, begin also runs the check.
+// begin admits a module and returns its recorded release or revision. Unless the voters check a
+// new module in the background, begin also runs the check.
 func (p *pushed) begin(ctx context.Context) (*registry.Release, error) {
-	if err := p.checkBacklog(); err != nil {
+	st := p.verified.Statement.Predicate
+	existing := p.s.cfg.Registry.State().Release(st.Game, st.Version)
+	if err := p.checkBacklog(); err != nil && !p.revises(existing) {
 		return nil, err
 	}
 	select {
@@ -141,6 +143,9 @@ func (p *pushed) begin(ctx context.Context) (*registry.Release, error) {
 	job := Job{Module: p.path, Digest: p.module, PAR: p.par, Rounds: p.s.cfg.roundsFor(p.req.GetRounds()), MaxRounds: p.s.cfg.MaxRounds, MarginRTP: p.s.cfg.MarginRTP, Seed: seed, FloorRTP: p.s.cfg.FloorRTP}
 	if err := p.admit(ctx, job); err != nil {
 		return nil, err
+	}
+	if p.revises(existing) {
+		return p.revise(ctx, existing)
 	}
 	if await := p.s.cfg.AwaitMeter; await != nil {
 		if err := await(ctx, p.admission.MeterVersion); err != nil {
@@ -295,9 +300,9 @@ func (p *pushed) awaitKnown(ctx context.Context) *registry.Release {
 	return nil
 }
 
-// known returns the existing release if this module and PAR sheet need no new
+// known returns the existing release or revision if these files need no new
 // check, or nil for a new push. It returns an error if another studio owns the
-// game, or if the version exists with different contents. The registry would reject
+// game, or if the version exists with another module. The registry would reject
 // those too, but only after the module had been compiled.
 func (p *pushed) known() (*registry.Release, error) {
 	st := p.verified.Statement.Predicate
@@ -315,6 +320,12 @@ func (p *pushed) known() (*registry.Release, error) {
 		return nil, nil
 	case p.sameFiles(r):
 		return r, nil
+	case p.revises(r):
+		return r.RevisionWith(p.verified.KeyID, registry.Digest(p.sheet), registry.Digest(p.frontEnd)), nil
 	}
-	return nil, api.Refuse("version_exists", "version %s of game %s already exists (%s) with different contents", st.Version, st.Game, r.Phase)
+	return nil, versionExists(r)
+}
+
+func versionExists(r *registry.Release) error {
+	return api.Refuse("version_exists", "version %s of game %s already exists (%s) with different contents", r.Version, r.Game, r.Phase)
 }

@@ -39,6 +39,12 @@ func (p *pushed) finish(ctx context.Context, r *registry.Release) error {
 	state := p.s.cfg.Registry.State()
 	p.rejected = r.Phase == registry.Rejected
 	last := &edgereelv1.PushResponse{Stage: "recorded", Release: Message(r, state.Seq()), Passed: !r.Replaceable()}
+	if r.Revises() != "" {
+		if last.Release.Review = review.OfRevision(state, r); !last.GetPassed() {
+			last.Failures = r.Open
+		}
+		return p.send.Send(last)
+	}
 	report := p.s.Report(ctx, r)
 	if report != nil {
 		last.Release.Review = review.Of(state.Game(r.Game), r, report)

@@ -50,6 +50,9 @@ type Config struct {
 	// AwaitTables, if set, returns an error unless every voter accepts a table of the given
 	// format and size. It is not called for a table that every release accepts.
 	AwaitTables func(ctx context.Context, format int, sizeBytes int64) error
+	// AwaitRevisions returns an error unless every voter allows the registry's first revision. If it
+	// is nil, revisions need a registry that already has their rules.
+	AwaitRevisions func(context.Context) error
 	// Background, if set, leaves checks to the voters from ledger version 6 on. They play as
 	// many rounds as a game needs, so MaxRounds then limits only what a push may ask for.
 	Background *Background

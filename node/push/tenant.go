@@ -194,7 +194,7 @@ func (s *Service) mayUse(caller Caller, d blobs.Digest) bool {
 
 // released reports whether a blob belongs to one of the caller's releases.
 func (s *Service) released(caller Caller, d blobs.Digest) bool {
-	return slices.ContainsFunc(s.cfg.Registry.State().Releases(""), func(r *registry.Release) bool {
+	return slices.ContainsFunc(s.cfg.Registry.State().ReleasesAndRevisions(), func(r *registry.Release) bool {
 		return r.Studio == caller.Studio && slices.Contains([]registry.Digest{r.Module, r.Envelope, r.ParSheet, r.FrontEnd}, registry.Digest(d))
 	})
 }

@@ -82,24 +82,39 @@ func (s *State) stepsSince(before *State) (events []Event) {
 			continue
 		}
 		for _, r := range g.Releases {
-			known := 0
-			if old := before.Release(r.Game, r.Version); old != nil {
-				known = len(old.History)
-			}
-			for _, step := range r.History[known:] {
-				about := r.Game + "@" + r.Version
-				if step.Phase == Canary {
-					about += fmt.Sprint(" share_x10000=", step.ShareX10000)
-				}
-				if !step.Accepted.IsZero() {
-					about += " accepted_report=" + step.Accepted.String()
-				}
-				events = append(events, Event{
-					AtMS: step.AtMS, Actor: step.Actor, Person: step.Person, Reason: step.Reason,
-					Action: "release " + string(step.Phase), About: about, Outcome: OutcomeApplied,
-				})
+			events = append(events, r.stepsSince(before)...)
+		}
+	}
+	return events
+}
+
+// stepsSince also covers the release's revisions, whose events name their files.
+func (r *Release) stepsSince(before *State) (events []Event) {
+	known := 0
+	if old := before.ReleaseOrRevision(r.Game, r.Version); old != nil {
+		known = len(old.History)
+	}
+	for _, step := range r.History[known:] {
+		action, about := "release ", r.Game+"@"+r.Version
+		if r.Revises() != "" {
+			action, about = "revision ", about+" par_sheet="+r.ParSheet.String()
+			if !r.FrontEnd.IsZero() {
+				about += " front_end=" + r.FrontEnd.String()
 			}
 		}
+		if step.Phase == Canary {
+			about += fmt.Sprint(" share_x10000=", step.ShareX10000)
+		}
+		if !step.Accepted.IsZero() {
+			about += " accepted_report=" + step.Accepted.String()
+		}
+		events = append(events, Event{
+			AtMS: step.AtMS, Actor: step.Actor, Person: step.Person, Reason: step.Reason,
+			Action: action + string(step.Phase), About: about, Outcome: OutcomeApplied,
+		})
+	}
+	for _, revision := range r.Revisions {
+		events = append(events, revision.stepsSince(before)...)
 	}
 	return events
 }

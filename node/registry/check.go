@@ -41,7 +41,7 @@ func (op *Op) check() *Refusal {
 		return r
 	}
 	set := 0
-	for _, there := range []bool{op.Found != nil, op.AddKey != nil, op.RevokeKey != nil, op.Draft != nil, op.Verdict != nil, op.Move != nil, op.Overtake != nil, op.Trust != nil, op.Note != nil, op.RequireTokens != nil, op.PutOperator != nil, op.Place != nil, op.TakeOver != nil, op.RaiseAlarm != nil, op.ClearAlarm != nil, op.ReserveGrant != nil, op.ReleaseGrant != nil, op.CountPots != nil, op.AwardPot != nil, op.AdjustPot != nil, op.SwitchDraws != nil} {
+	for _, there := range []bool{op.Found != nil, op.AddKey != nil, op.RevokeKey != nil, op.Draft != nil, op.Verdict != nil, op.Move != nil, op.Overtake != nil, op.Trust != nil, op.Note != nil, op.RequireTokens != nil, op.PutOperator != nil, op.Place != nil, op.TakeOver != nil, op.RaiseAlarm != nil, op.ClearAlarm != nil, op.ReserveGrant != nil, op.ReleaseGrant != nil, op.CountPots != nil, op.AwardPot != nil, op.AdjustPot != nil, op.SwitchDraws != nil, op.Revise != nil} {
 		if there {
 			set++
 		}
@@ -56,6 +56,8 @@ func (op *Op) check() *Refusal {
 		return op.AddKey.check()
 	case op.Draft != nil:
 		return op.Draft.Release.check(true)
+	case op.Revise != nil:
+		return op.Revise.check()
 	case op.Verdict != nil:
 		return op.Verdict.check()
 	case op.Note != nil:

@@ -38,6 +38,12 @@
 // it changes the theoretical return of a mode that has been played under the same game
 // ID, or the same family and variant.
 //
+// # Revisions
+//
+// [Revise] gives a release another front end or other rules. A revision has a version such as
+// 1.0.0+r2, and goes through the phases of a release, except canary. It changes nothing that a
+// shard stores. [Release.InForce] returns what players get, and Release.Switches since when.
+//
 // # Versions
 //
 // Operations and snapshots carry a version, and a replica stops if it reads a version

@@ -27,6 +27,9 @@ func movesFrom(to Phase) []Phase {
 }
 
 func (e *editing) move(op *Move) *Refusal {
+	if r := e.ReleaseOrRevision(op.Game, op.Version); r != nil && r.Revises() != "" {
+		return e.moveRevision(op, r)
+	}
 	r, refusal := e.edit(op.Game, op.Version)
 	if refusal != nil {
 		return refusal

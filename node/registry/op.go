@@ -60,8 +60,9 @@ type Op struct {
 	CountPots *CountPots            `json:"count_pots,omitempty"`
 	AwardPot  *wallet.JackpotReport `json:"award_pot,omitempty"`
 	AdjustPot *AdjustPot            `json:"adjust_pot,omitempty"`
-	// SwitchDraws requires version 6.
+	// SwitchDraws and Revise require version 6.
 	SwitchDraws *SwitchDraws `json:"switch_draws,omitempty"`
+	Revise      *Revise      `json:"revise,omitempty"`
 }
 
 // Found is the operation that initializes (founds) the registry by recording the
@@ -105,7 +106,7 @@ type Verdict struct {
 	Wrong    bool `json:"wrong,omitempty"`
 }
 
-// Move changes the phase of a release.
+// Move changes the phase of a release or a revision.
 type Move struct {
 	Game    string `json:"game"`
 	Version string `json:"version"`
@@ -134,6 +135,8 @@ func (op *Op) rulesNeeded() int {
 	switch {
 	case op.SwitchDraws != nil:
 		return drawRules
+	case op.Revise != nil:
+		return revisionRules
 	case op.ReserveGrant != nil || op.ReleaseGrant != nil, op.CountPots != nil || op.AwardPot != nil || op.AdjustPot != nil:
 		return pinRules
 	case op.usesAlarms():

@@ -82,7 +82,8 @@ type Step struct {
 	Accepted Digest `json:"accepted,omitzero"`
 }
 
-// Release is one version of one game.
+// Release is one version of one game. It also describes a revision, which has the module and the
+// report of its release, and its own signed files, phase and history.
 type Release struct {
 	Game    string `json:"game"`
 	Version string `json:"version"`
@@ -140,6 +141,12 @@ type Release struct {
 	History  []Step `json:"history"`
 	// Alarms has an entry for each mode that has ever had an RTP alarm.
 	Alarms []Alarm `json:"alarms,omitempty"`
+
+	// Revisions and Switches are in the order of their creation. They require rules 6.
+	Revisions []*Release `json:"revisions,omitempty"`
+	Switches  []Switch   `json:"switches,omitempty"`
+	// Open holds the open points of an unproved revision.
+	Open []string `json:"open,omitempty"`
 }
 
 // ServesFrontEnd reports whether the release has a front end that browsers may load. It stays
@@ -148,11 +155,14 @@ func (r *Release) ServesFrontEnd() bool {
 	return !r.FrontEnd.IsZero() && (r.Played || r.Phase == Approved)
 }
 
-// clone returns a copy that Apply may modify. Modes, Check, Earlier and Alarms are shared, so
-// a change replaces them.
+// clone returns a copy that Apply may modify. Only History and Revisions are copied. Check and the
+// other lists are shared, so a change replaces them.
 func (r *Release) clone() *Release {
 	c := *r
-	c.History = slices.Clone(r.History)
+	c.History, c.Revisions = slices.Clone(r.History), slices.Clone(r.Revisions)
+	for i, revision := range c.Revisions {
+		c.Revisions[i] = revision.clone()
+	}
 	return &c
 }
 

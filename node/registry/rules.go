@@ -31,15 +31,16 @@ import (
 // Rules 5 added the profiles of ledger version 8, the retirement of a replaced release, the
 // count of unsigned grants, and jackpots.
 //
-// Rules 6 let a cluster that comes from rules 1 to 4 keep draw algorithm 1. They change nothing for
-// one that has rules 5, which therefore keeps those, and stays readable for v0.5.0.
+// Rules 6 let a cluster that comes from rules 1 to 4 keep draw algorithm 1, and added revisions.
+// A cluster that has rules 5 keeps those until its first revision, so that v0.5.0 can read its backups.
 const (
-	firstRules  = 1
-	actorRules  = 3
-	alarmRules  = 4
-	pinRules    = 5
-	drawRules   = 6
-	newestRules = 6
+	firstRules    = 1
+	actorRules    = 3
+	alarmRules    = 4
+	pinRules      = 5
+	drawRules     = 6
+	revisionRules = 6
+	newestRules   = 6
 )
 
 // SupportedRules returns the newest version of the rules that this build can apply.
@@ -76,7 +77,7 @@ func (s *State) KnowsTenants() bool { return s.rules >= alarmRules }
 // support them, instead of waiting for the next push.
 func (s *Service) raise(ctx context.Context) {
 	for {
-		if s.Leads() && s.rulesVersion(ctx) > s.State().rules {
+		if s.Leads() && s.rulesVersion(ctx, firstRules) > s.State().rules {
 			op := Op{Person: "node " + s.cfg.Node, Reason: "all voters know the newest rules", Found: &Found{}}
 			if _, err := s.Submit(ctx, op); err != nil {
 				s.cfg.Logger.Warn("cannot activate the newest registry rules; retrying", "error", err)
@@ -89,11 +90,12 @@ func (s *Service) raise(ctx context.Context) {
 }
 
 // rulesVersion returns the version of the registry's rules to use for a new operation.
-// That is the newest version that is already active or that every voter supports.
-func (s *Service) rulesVersion(ctx context.Context) int {
+// That is the newest version that is already active or that every voter supports. An activated
+// registry keeps its rules unless the operation needs newer ones.
+func (s *Service) rulesVersion(ctx context.Context, needed int) int {
 	state := s.State()
 	active := state.rules
-	if state.Activated() || s.cfg.LedgerVersion == nil || s.cfg.Members == nil {
+	if state.Activated() && active >= needed || s.cfg.LedgerVersion == nil || s.cfg.Members == nil {
 		return active
 	}
 	ctx, cancel := context.WithTimeout(ctx, tryTimeout/3)
@@ -156,7 +158,7 @@ func (s *State) asRecorded(op *Op) string {
 	if op.Move == nil || op.Move.To != Approved {
 		return op.Person
 	}
-	if r := s.Release(op.Move.Game, op.Move.Version); r != nil {
+	if r := s.ReleaseOrRevision(op.Move.Game, op.Move.Version); r != nil {
 		for _, step := range r.History {
 			if step.Phase == Draft && person.Same(step.Person, op.Person) {
 				return step.Person

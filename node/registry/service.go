@@ -335,7 +335,7 @@ func (s *Service) lead(ctx context.Context, op *Op) (Result, string, error) {
 		return Result{}, "", &consensus.Error{Effect: wallet.NotAppliedRetryable, Code: consensus.CodeNotLeader, Err: errors.New("this node has no vote in the registry")}
 	}
 	stamped := *op
-	stamped.AtMS, stamped.Version, stamped.Person = s.cfg.Now().UnixMilli(), s.rulesVersion(ctx), person.Tidy(op.Person)
+	stamped.AtMS, stamped.Version, stamped.Person = s.cfg.Now().UnixMilli(), s.rulesVersion(ctx, op.rulesNeeded()), person.Tidy(op.Person)
 	if stamped.Version < op.rulesNeeded() {
 		return Result{}, "", &consensus.Error{Effect: wallet.NotAppliedRetryable, Code: consensus.CodeUnavailable, Err: errors.New("a voter runs a build that does not know this operation")}
 	}

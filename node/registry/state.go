@@ -190,7 +190,7 @@ type Hold struct {
 	// Modules must be loaded. They are approved, in play, or possibly needed by an
 	// open round.
 	Modules []Digest
-	// Blobs are kept on disk: the modules and documents of every release that
+	// Blobs are kept on disk: the modules and documents of every release and revision that
 	// passed its check or needs review.
 	Blobs []Digest
 }
@@ -198,11 +198,11 @@ type Hold struct {
 // Hold returns the files that every voter must keep. Both lists are sorted.
 func (s *State) Hold() Hold {
 	var h Hold
-	for _, r := range s.Releases("") {
+	for _, r := range s.ReleasesAndRevisions() {
 		if r.Phase == Draft || r.Phase == Rejected {
 			continue
 		}
-		if r.Phase == Approved || r.Played {
+		if r.Revises() == "" && (r.Phase == Approved || r.Played) {
 			h.Modules = append(h.Modules, r.Module)
 		}
 		for _, d := range []Digest{r.Module, r.Envelope, r.ParSheet, r.Report, r.FrontEnd} {
@@ -269,6 +269,9 @@ func (s *State) Snapshot() ([]byte, error) {
 func (s *State) forLearner(rules uint32) ([]byte, error) {
 	c := *s
 	c.trust, c.log, c.reservations, c.pots = nil, auditLog{}, nil, Pots{}
+	if rules < revisionRules {
+		c = *c.withoutRevisions()
+	}
 	if rules < drawRules {
 		c.rules, c.keepsFirstDraws = min(c.rules, pinRules), false
 	}
@@ -309,7 +312,7 @@ func Restore(b []byte) (*State, error) {
 		s.studios[st.Name] = st
 	}
 	for _, g := range doc.Games {
-		if g == nil || s.games[g.ID] != nil || slices.Contains(g.Releases, nil) {
+		if g == nil || s.games[g.ID] != nil || slices.ContainsFunc(g.Releases, isIncomplete) {
 			return nil, errors.New("read registry: a game or a release is missing or listed twice")
 		}
 		s.games[g.ID] = g
@@ -319,3 +322,5 @@ func Restore(b []byte) (*State, error) {
 	}
 	return s, nil
 }
+
+func isIncomplete(r *Release) bool { return r == nil || slices.ContainsFunc(r.Revisions, isIncomplete) }

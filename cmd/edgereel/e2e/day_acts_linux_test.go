@@ -55,6 +55,7 @@ var dayActs = actList{
 	{name: "bulk-credit", run: (*day).bulkCredit},
 	{name: "kill-analytics", run: (*day).killAnalytics, needs: "analytics", repeatable: true},
 	{name: "release", run: (*day).releaseGame, check: (*day).checkReleasedVersion},
+	{name: "revise", run: (*day).reviseFrontEnd, needs: "backup release", check: (*day).launchGames},
 	{name: "overpay", run: (*day).exploitGame, needs: "staff release", check: (*day).checkSuspended},
 	{name: "add-shard", phase: interlude, run: (*day).addShard, repeatable: true},
 	{name: "odd-stakes", run: (*day).playOddStakes, needs: "staff release", check: (*day).checkCarries},

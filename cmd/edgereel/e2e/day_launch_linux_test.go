@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"strings"
 
@@ -17,9 +18,27 @@ const dayGamesSetting = "browser: {games_url: 'https://*.games.example'}\n"
 
 // frontEnd returns the directory of the released game's front end.
 func (d *day) frontEnd() string {
+	if d.revisedFrontEnd != "" {
+		return d.revisedFrontEnd
+	}
 	dir, err := filepath.Abs(filepath.Join("testdata", "release", "front-end"))
 	d.must(err)
 	return dir
+}
+
+// reviseFrontEnd replaces the live game's front end, rolls that back, and replaces it again.
+func (d *day) reviseFrontEnd() {
+	dir := d.t.TempDir()
+	d.must(os.WriteFile(filepath.Join(dir, "index.html"), []byte("<h1>New artwork</h1>"), 0o600))
+	d.ok(d.runAny("studio", "push", releaseFile(d.t, newVersion, ".wasm"), "--par", releaseFile(d.t, newVersion, ".json"),
+		"--cluster", d.loginStudio(), "--studio", "edgereel", "--key", "studio.key", "--front-end", dir))
+	for _, step := range [][]string{{"approve"}, {"promote", "--wait"}, {"rollback", "--wait"}, {"approve"}, {"promote"}} {
+		d.studio(append(step, releasedGame+"@"+newVersion+"+r1", "--person", "approver", "--reason", "new artwork")...)
+	}
+	d.revisedFrontEnd = dir
+	d.awaitPlay()
+	d.checkReleasedVersion()
+	d.expectAudit("edgereel/developer: revision draft", "sre: revision approved", "sre: revision live", "sre: revision rolled_back")
 }
 
 // launchGames launches the released game through every node, and retries each redemption

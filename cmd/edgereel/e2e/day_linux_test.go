@@ -232,6 +232,8 @@ type day struct {
 	// startPlayer starts a goroutine, and stopPlayers waits for all of them.
 	startPlayer func(*account)
 	stopPlayers func()
+	// revisedFrontEnd is the directory of the live revision, if there is one.
+	revisedFrontEnd string
 }
 
 // dayTimeout bounds every wait and every call. It detects hangs and is not a latency target.

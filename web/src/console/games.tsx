@@ -151,7 +151,12 @@ function Overview({ api }: { api: Api }) {
             `${r.game} ${r.version}`,
             r.game,
             <a href={linkTo("games/release", { game: r.game, version: r.version })}>{r.version}</a>,
-            <ReleaseState release={r} />,
+            <>
+              <ReleaseState release={r} />
+              {r.revisions
+                ?.filter(({ lastStep }) => ["checked", "needs_review", "approved", "live"].includes(lastStep.state))
+                .map(({ version, lastStep }) => `; ${version} ${lastStep.state.replace("_", " ")}`)}
+            </>,
             r.studio,
             <code title={r.module}>{r.module.slice(0, 12)}</code>,
             last && moment(last.atMs),

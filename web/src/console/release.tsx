@@ -6,6 +6,7 @@ import { messageOf } from "../common/site";
 import { actedBy } from "./actor";
 import { Alarms } from "./alarms";
 import { type Api, Refusal } from "./api";
+import { linkTo } from "./route";
 import type { Release } from "./schema";
 
 export function ReleaseState({ release: { state, check, canaryShareX10000 } }: { release: Release }) {
@@ -88,7 +89,32 @@ function JackpotShares({ api, game }: { api: Api; game: string }) {
   return shares.length > 0 ? <p>Jackpots add to this game's RTP: {shares.join(", ")}.</p> : null;
 }
 
-/** One release: the result of its check, its history and, if it needs review, its approval. */
+/** The revisions of a release's front end and rules. Nodes up to v0.5.0 omit these fields. */
+function Revisions({ release: { game, revisions = [], switches = [] } }: { release: Release }) {
+  if (revisions.length === 0) return null;
+  return (
+    <>
+      <h2>Revisions of the front end and rules</h2>
+      <Table
+        label="Revisions"
+        head={["Revision", "State", "Last change (UTC)", "By"]}
+        rows={revisions.map(({ version, lastStep }) => [
+          version,
+          <a href={linkTo("games/release", { game, version })}>{version}</a>,
+          lastStep.state.replace("_", " "),
+          moment(lastStep.atMs),
+          actedBy(lastStep),
+        ])}
+      />
+      <Sentences
+        title="What was in force"
+        list={switches.map(({ version, atMs }) => `${version} from ${moment(atMs)} UTC`)}
+      />
+    </>
+  );
+}
+
+/** One release or revision: the result of its check, its history and, if it needs review, its approval. */
 export function ReleaseView({ api, game, version }: { api: Api; game: string; version: string }) {
   const { value, error } = usePoll(`release ${game} ${version}`, 2000, () =>
     api.any("StudioService/GetRelease", { game, version }),
@@ -101,6 +127,12 @@ export function ReleaseView({ api, game, version }: { api: Api; game: string; ve
         {game} {version}
       </h1>
       <p>{release ? <ReleaseState release={release} /> : (error ?? "…")}</p>
+      {release?.revises && (
+        <p>
+          This revises the front end and rules of{" "}
+          <a href={linkTo("games/release", { game, version: release.revises })}>{release.revises}</a>.
+        </p>
+      )}
       {release && <Alarms release={release} />}
       <JackpotShares api={api} game={game} />
       {review && (
@@ -119,12 +151,13 @@ export function ReleaseView({ api, game, version }: { api: Api; game: string; ve
           <h2>Approval</h2>
           {api.roles.includes("admin") ? (
             // A new report clears the form, so that a reason is never sent for a report that was not read.
-            <Acceptance key={release.report} api={api} release={release} />
+            <Acceptance key={version + release.report} api={api} release={release} />
           ) : (
             <p class="quiet">Accepting the open points needs a token with the role admin.</p>
           )}
         </>
       )}
+      {release && <Revisions release={release} />}
       <h2>History</h2>
       <Table
         label="History"

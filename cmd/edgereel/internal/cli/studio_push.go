@@ -85,8 +85,12 @@ func (*studioPush) Help() string {
 	return `Signs the module, its PAR sheet and any rules and front end, and uploads them to the
 nearest node. The node runs the same checks as edgereel studio check, and this
 command shows their progress. The game and version come from the module's manifest.
-Pushing the same files again is safe; changed files need a new version. A Stake Engine
-front end gets an adapter; see docs/reference/game-releases.md.
+Pushing the same files again is safe. A Stake Engine front end gets an adapter; see
+docs/reference/game-releases.md.
+
+Once a version has passed, another module or PAR sheet needs a new version. Another
+front end or other rules become a revision, such as GAME@1.0.0+r1, which needs no new
+check. Pass both, even if only one has changed. Approve and promote it like a release.
 
 An interrupted upload resumes if you run the command again within an hour.
 

@@ -46,7 +46,7 @@ func (s Share) String() string {
 // moveFlags are the flags of every command that changes the state of a release.
 type moveFlags struct {
 	reachFlags
-	Name releaseName `arg:"" name:"release" help:"The release." placeholder:"GAME@VERSION"`
+	Name releaseName `arg:"" name:"release" help:"The release, or a revision such as GAME@1.0.0+r1." placeholder:"GAME@VERSION"`
 	personFlags
 
 	// prepare, if set, completes the request before it is sent.
@@ -94,7 +94,7 @@ Example:
 func (*studioPromote) Help() string {
 	return `Requires the admin role. New rounds use this version in every region. Open rounds
 finish on the version that they started with. The previous version is kept for
-rollback.
+rollback. Promoting a revision changes only the front end and rules of its release.
 
 Example:
   edgereel studio promote comet-spins@1.1.0 --wait --person Ben --reason "a quiet night"`
@@ -104,7 +104,8 @@ Example:
 func (*studioRollback) Help() string {
 	return `Requires the admin role. Rolling back a canary stops it. Rolling back a live version
 makes the previous version live again. Open rounds finish on the version that they
-started with.
+started with. Rolling back a revision, such as comet-spins@1.1.0+r1, restores only
+the previous front end and rules.
 
 Example:
   edgereel studio rollback comet-spins@1.1.0 --wait --person Ben --reason "players complain"`
@@ -171,7 +172,7 @@ func (m *moveFlags) move(ctx context.Context, std *streams, to string, share Sha
 		}
 	}
 	var shards []*edgereelv1.ShardRelease
-	if wait.Wait {
+	if wait.Wait && moved.GetRevises() == "" { // shards store nothing about a revision
 		if shards, err = m.await(ctx, std, s, request, moved.GetRegistrySeq(), wait.Within); err != nil {
 			return err
 		}

@@ -59,8 +59,13 @@ type releaseReport struct {
 	Pinned   bool           `json:"pinned,omitempty"`   // true if it was replaced, but a catalogue keeps it in play
 	Unproved bool           `json:"unproved,omitempty"` // true if the check left open points, so that an approval needs --accept
 	Check    *checkProgress `json:"check,omitempty"`    // only while a draft is being checked
-	Review   *releaseReview `json:"review,omitempty"`   // only in studio push, and in studio show unless the release is in play
+	Review   *releaseReview `json:"review,omitempty"`   // for a revision, in studio push, and in studio show unless the release is in play
 	Alarms   []alarmReport  `json:"alarms,omitempty"`   // the RTP alarms that have not been cleared
+
+	Revises   string           `json:"revises,omitempty"`    // only for a revision: the version of its release
+	Revisions []revisionReport `json:"revisions,omitempty"`  // the release's revisions; its own files stay those that were checked
+	Switches  []switchReport   `json:"switches,omitempty"`   // every change of the front end and rules that its players get
+	StillOpen []string         `json:"still_open,omitempty"` // only with --at: the other versions that an open page could still show
 }
 
 type stepReport struct {
@@ -103,6 +108,7 @@ func newReleaseReport(m *edgereelv1.Release, shards []*edgereelv1.ShardRelease) 
 	}
 	r.addCheck(m)
 	r.addAlarms(m)
+	r.addRevisions(m)
 	for _, x := range m.GetModes() {
 		r.Modes = append(r.Modes, modeReport{Name: x.GetName(), CostX100: x.GetCostX100(), RTP: x.GetRtp(), MaxWinX: x.GetMaxWinX()})
 	}
@@ -166,15 +172,20 @@ func (l *studioReleases) Run(ctx context.Context, std *streams) error {
 	fmt.Fprintln(table, "GAME\tVERSION\tSTATE\tSINCE\tBY\tSTUDIO\tMODULE")
 	for _, r := range reports {
 		last := r.lastStep()
-		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\t%s\t%.12s\n", r.Game, r.Version, r.stateText(), timeOf(last.AtMS), last.Person, r.Studio, r.Module)
+		const row = "%s\t%s\t%s\t%s\t%s\t%s\t%.12s\n"
+		fmt.Fprintf(table, row, r.Game, r.Version, r.stateText(), timeOf(last.AtMS), last.Person, r.Studio, r.Module)
+		for _, x := range r.Revisions {
+			fmt.Fprintf(table, row, r.Game, x.Version, "revision "+x.State, timeOf(x.AtMS), x.Person, r.Studio, r.Module)
+		}
 	}
 	return table.Flush()
 }
 
 type studioRelease struct {
 	reachFlags
-	Name         releaseName `arg:"" name:"release" help:"The release." placeholder:"GAME@VERSION"`
+	Name         releaseName `arg:"" name:"release" help:"The release, or a revision such as GAME@1.0.0+r1." placeholder:"GAME@VERSION"`
 	Wait         bool        `help:"Follow a running check until its verdict."`
+	At           string      `help:"Show the revision whose front end and rules were in force at this time, such as that of a round." placeholder:"TIME"`
 	SaveRules    string      `help:"Download the release's rules for players, for review." placeholder:"FILE" type:"path"`
 	SaveFrontEnd string      `help:"Download the zip of the release's front end, for review." placeholder:"FILE" type:"path"`
 }
@@ -183,9 +194,11 @@ type studioRelease struct {
 func (*studioRelease) Help() string {
 	return `Shows a release's digests, the progress or result of its check, its RTP alarms, its
 history, the version that each shard runs, and each shard's round and incident counts.
+It also lists the revisions of its front end and rules, and when each was in force.
 
 Examples:
   edgereel studio show comet-spins@1.1.0
+  edgereel studio show comet-spins@1.1.0 --at 2026-11-01T08:30:00Z --save-rules rules.json
   edgereel studio show comet-spins@1.1.0 --json | jq '.shards[] | {shard, live_version, canary_version}'`
 }
 
@@ -202,6 +215,11 @@ func (l *studioRelease) Run(ctx context.Context, std *streams) error {
 	}
 	r := newReleaseReport(found.GetRelease(), found.GetShards())
 	r.SilentShards = found.GetSilentShards()
+	if l.At != "" {
+		if r, err = l.resolveAt(ctx, s, r); err != nil {
+			return err
+		}
+	}
 	if l.SaveRules != "" {
 		if err := l.saveRules(ctx, s, r.ParSheet); err != nil {
 			return err
@@ -275,6 +293,7 @@ func (r *releaseReport) print(out io.Writer) error {
 	if r.FrontEnd != "" {
 		fmt.Fprintf(table, "front end\t%s\n", r.FrontEnd)
 	}
+	r.printInForce(table, "%s\t%s\n")
 	for _, m := range r.Modes {
 		fmt.Fprintf(table, "mode\t%s: cost %d.%02d×, RTP %s, at most %d×\n", m.Name, m.CostX100/100, m.CostX100%100, m.RTP, m.MaxWinX)
 	}
@@ -294,6 +313,7 @@ func (r *releaseReport) print(out io.Writer) error {
 		}
 		fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", timeOf(h.AtMS), state, h.by(), h.Reason)
 	}
+	r.printRevisions(table)
 	if len(r.Shards) > 0 {
 		fmt.Fprintln(table, "\nSHARD\tLIVE\tCANARY\tTAKES ROUNDS\tROUNDS OF THIS VERSION\tINCIDENTS\tRETURN")
 	}
@@ -344,12 +364,16 @@ func (r *releaseReport) printPushed(out io.Writer) error {
 	for _, f := range failures {
 		fmt.Fprintf(out, "failed  %s\n", f)
 	}
-	next := "edgereel studio show " + name
+	r.printInForce(out, "%-8s%s\n")
+	next, evidence := "edgereel studio show "+name, "the report (edgereel studio report "+name+")"
+	if r.Revises != "" {
+		evidence = "the files (" + next + ", with --save-front-end or --save-rules)"
+	}
 	switch r.State {
 	case "checked":
-		next = "someone else reviews the report (edgereel studio report " + name + ") and approves it:\n        edgereel studio approve " + name + " --person NAME --reason TEXT"
+		next = "someone else reviews " + evidence + " and approves it:\n        edgereel studio approve " + name + " --person NAME --reason TEXT"
 	case "needs_review":
-		next = "someone else reads the report (edgereel studio report " + name + ") and may accept what is open:\n        " + r.acceptCommand()
+		next = "someone else reads " + evidence + " and may accept what is open:\n        " + r.acceptCommand()
 	case "rejected":
 		next = "fix the failures and push again; edgereel studio report " + name + " --html report.html writes the full report"
 	}

@@ -132,7 +132,8 @@ type studioReject struct{ moveFlags }
 // Help is shown by --help.
 func (*studioReject) Help() string {
 	return `Requires the admin role. Declines a release that needs review, or stops the running
-check of a draft. The studio can push the version again.
+check of a draft. The studio can push the version again. It also declines a revision
+that nobody has approved.
 
 Example:
   edgereel studio reject comet-spins@1.2.0 --person Ben --reason "the interval is too wide"`

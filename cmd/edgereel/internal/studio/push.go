@@ -134,7 +134,7 @@ func (p *PushProgress) Tell(m *edgereelv1.PushResponse) {
 	p.stage, p.told = m.GetStage(), now
 	words := map[string]string{
 		"upload": "upload", "waiting": "all nodes are busy checking other modules; waiting", "admission": "decode, compile, start", "check": "check",
-		"interrupted": "check: will resume",
+		"interrupted": "check: will resume", "revision": "compare with the checked release",
 	}
 	text, ok := words[p.stage]
 	if !ok {

@@ -17,9 +17,10 @@ type Roster interface {
 	IsStopped(shard uint32) bool
 }
 
-// Peers asks other nodes which game modules and ledger versions they support.
+// Peers asks other nodes which files they have, and which modules and versions they support.
 type Peers interface {
 	Has(ctx context.Context, node string, lack leader.Lack) (bool, error)
+	HasBlobs(ctx context.Context, node string, digests [][]byte) (bool, error)
 	LedgerVersion(ctx context.Context, node string) (uint8, error)
 	RegistryRules(ctx context.Context, node string) (uint32, error)
 	TableLimits(ctx context.Context, node string) (format int, sizeBytes int64, err error)

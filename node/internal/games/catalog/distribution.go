@@ -3,6 +3,7 @@ package catalog
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/edgereel/edgereel/api"
@@ -13,10 +14,11 @@ import (
 	"github.com/edgereel/edgereel/node/leader"
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/node/releases"
+	"github.com/edgereel/edgereel/storage/blobs"
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// Timeouts and poll interval for awaitModule.
+// Timeouts and poll interval for awaitFiles.
 const (
 	distributionTimeout     = 5 * time.Second
 	distributionPoll        = 250 * time.Millisecond
@@ -30,52 +32,55 @@ type Distribution struct {
 	Roster   Roster
 	Peers    Peers
 	Releases *releases.Service
+	Blobs    *blobs.Store
 	Now      func() time.Time
 	// TablesActivated reports whether the cluster can no longer return to v0.3.0.
 	TablesActivated func() bool
 }
 
-// awaitModule waits until a majority of the registry's voters can run a release. If
-// only one node had the module, losing that node would make the game unplayable.
-func (d Distribution) awaitModule(ctx context.Context, r *registry.Release) error {
+// awaitFiles waits until a majority of the registry's voters can run a release, or serve a
+// revision. If only one node had the files, losing that node would make the game unplayable.
+func (d Distribution) awaitFiles(ctx context.Context, r *registry.Release) error {
+	what, has := "module", d.hasModule
+	if r.Revises() != "" {
+		what, has = "files", d.hasRevision
+	}
 	voters := d.Roster.RegistryVoters()
-	lack := leader.Lack{Module: wallet.Hash(r.Module), MeterVersion: r.MeterVersion, FuelPerStep: r.FuelPerStep}
 	until := d.Now().Add(distributionTimeout)
 	for {
-		has := d.playableAt(ctx, voters, lack)
-		if has > len(voters)/2 {
+		count := countVoters(ctx, voters, func(ctx context.Context, voter string) bool { return has(ctx, voter, r) })
+		if count > len(voters)/2 {
 			return nil
 		}
 		if !d.Now().Before(until) || ctx.Err() != nil {
-			return api.Refuse("module_not_spread", "%d of %d nodes have the module of %s %s, but a majority is required", has, len(voters), r.Game, r.Version)
+			return api.Refuse("module_not_spread", "%d of %d nodes have the %s of %s %s, but a majority is required", count, len(voters), what, r.Game, r.Version)
 		}
 		wait.For(ctx, distributionPoll)
 	}
 }
 
-// playableAt counts the voters that have a module. A voter whose Edgereel version is
-// too old to answer the query is assumed to have the module.
-func (d Distribution) playableAt(ctx context.Context, voters []string, lack leader.Lack) int {
+// hasModule assumes that a voter has the module if it is too old to answer the query.
+func (d Distribution) hasModule(ctx context.Context, voter string, r *registry.Release) bool {
+	if voter == d.Config.Node {
+		return d.Releases.Game(r.Module) != nil
+	}
+	has, err := d.Peers.Has(ctx, voter, leader.Lack{Module: wallet.Hash(r.Module), MeterVersion: r.MeterVersion, FuelPerStep: r.FuelPerStep})
+	return err == nil && has || meshcall.OlderBuild(err)
+}
+
+// countVoters asks all voters at once, and counts those for which has returns true.
+func countVoters(ctx context.Context, voters []string, has func(ctx context.Context, voter string) bool) int {
 	ctx, cancel := context.WithTimeout(ctx, distributionCallTimeout)
 	defer cancel()
-	answers := make(chan bool, len(voters))
+	var count atomic.Int32
 	var asking sync.WaitGroup
 	for _, voter := range voters {
-		if voter == d.Config.Node {
-			answers <- d.Releases.Game(lack.Module) != nil
-			continue
-		}
 		asking.Go(func() {
-			has, err := d.Peers.Has(ctx, voter, lack)
-			answers <- err == nil && has || meshcall.OlderBuild(err)
+			if has(ctx, voter) {
+				count.Add(1)
+			}
 		})
 	}
 	asking.Wait()
-	count := 0
-	for range voters {
-		if <-answers {
-			count++
-		}
-	}
-	return count
+	return int(count.Load())
 }

@@ -35,7 +35,7 @@ func (s Sharing) Hold(state *registry.State) registry.Hold {
 }
 
 func frontEnds(state *registry.State) (zips []registry.Digest) {
-	for _, r := range state.Releases("") {
+	for _, r := range state.ReleasesAndRevisions() {
 		if r.ServesFrontEnd() {
 			zips = append(zips, r.FrontEnd)
 		}

@@ -178,16 +178,24 @@ func unknownRelease(game, version string) error {
 
 func releaseMessage(state *registry.State, r *registry.Release) *edgereelv1.Release {
 	m := push.Message(r, state.Seq())
-	m.Pinned = !r.InPlay() && state.TakesRounds(r)
+	if r.Revises() != "" {
+		m.Review = review.OfRevision(state, r)
+	} else {
+		m.Pinned = !r.InPlay() && state.TakesRounds(r)
+	}
 	return m
 }
 
-// GetRelease returns a release, and the versions of its game that each shard runs.
+// GetRelease returns a release, and the versions of its game that each shard runs. Shards
+// store nothing about a revision.
 func (s *StudioService) GetRelease(ctx context.Context, req *edgereelv1.GetReleaseRequest) (*edgereelv1.GetReleaseResponse, error) {
 	state := s.latest(ctx)
-	r := state.Release(req.GetGame(), req.GetVersion())
+	r := state.ReleaseOrRevision(req.GetGame(), req.GetVersion())
 	if r == nil || !visibleStudios(ctx, state)(r.Studio) {
 		return nil, unknownRelease(req.GetGame(), req.GetVersion())
+	}
+	if r.Revises() != "" {
+		return &edgereelv1.GetReleaseResponse{Release: releaseMessage(state, r)}, nil
 	}
 	shards, silent := releasesIn(s.Tallies.Tallies(ctx, req.GetGame()), req.GetGame(), s.Tallies.Roster.Shards())
 	m := releaseMessage(state, r)
@@ -298,19 +306,20 @@ func readChunk(store *blobs.Store, digest blobs.Digest, offset uint64) (data []b
 }
 
 func isDocument(ctx context.Context, state *registry.State, d registry.Digest) bool {
-	return slices.ContainsFunc(visibleReleases(ctx, state, ""), func(r *registry.Release) bool {
-		return d == r.Envelope || d == r.ParSheet || d == r.Report || d == r.FrontEnd && !d.IsZero()
+	visible := visibleStudios(ctx, state)
+	return slices.ContainsFunc(state.ReleasesAndRevisions(), func(r *registry.Release) bool {
+		return visible(r.Studio) && (d == r.Envelope || d == r.ParSheet || d == r.Report || d == r.FrontEnd && !d.IsZero())
 	})
 }
 
-// MoveRelease moves a release to another phase.
+// MoveRelease moves a release or a revision to another phase.
 func (s *StudioService) MoveRelease(ctx context.Context, req *edgereelv1.MoveReleaseRequest) (*edgereelv1.MoveReleaseResponse, error) {
 	if req.GetClearAlarm() != "" {
 		return s.clearAlarm(ctx, req)
 	}
 	to := registry.Phase(req.GetTo())
-	if r := s.latest(ctx).Release(req.GetGame(), req.GetVersion()); r != nil && r.Phase == registry.Approved && (to == registry.Canary || to == registry.Live) {
-		if err := s.Distribution.awaitModule(ctx, r); err != nil {
+	if r := s.latest(ctx).ReleaseOrRevision(req.GetGame(), req.GetVersion()); r != nil && r.Phase == registry.Approved && (to == registry.Canary || to == registry.Live) {
+		if err := s.Distribution.awaitFiles(ctx, r); err != nil {
 			return nil, err
 		}
 	}
@@ -347,7 +356,7 @@ func (s *StudioService) change(ctx context.Context, req *edgereelv1.MoveReleaseR
 		return nil, err
 	}
 	state := s.Registry.State()
-	r := state.Release(req.GetGame(), req.GetVersion())
+	r := state.ReleaseOrRevision(req.GetGame(), req.GetVersion())
 	if r == nil {
 		return nil, unknownRelease(req.GetGame(), req.GetVersion())
 	}

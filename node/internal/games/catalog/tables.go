@@ -17,6 +17,11 @@ const tableRules = 4
 // does not block a release. If it turns out unable to load the table, it transfers leadership
 // like any voter that lacks a module.
 func (d Distribution) AwaitTables(ctx context.Context, format int, sizeBytes int64) error {
+	return d.askAllVoters(ctx, func(ctx context.Context, voter string) error { return d.acceptsTable(ctx, voter, format, sizeBytes) })
+}
+
+// askAllVoters asks the voters of the registry and of every shard, and returns the first refusal.
+func (d Distribution) askAllVoters(ctx context.Context, ask func(ctx context.Context, voter string) error) error {
 	voters := slices.Clone(d.Roster.RegistryVoters())
 	for _, s := range d.Roster.Shards() {
 		voters = append(voters, d.Roster.VotersOf(s.ID, s.Voters)...)
@@ -28,7 +33,7 @@ func (d Distribution) AwaitTables(ctx context.Context, format int, sizeBytes int
 	refusals := make([]error, len(voters))
 	var asking sync.WaitGroup
 	for i, voter := range voters {
-		asking.Go(func() { refusals[i] = d.acceptsTable(ctx, voter, format, sizeBytes) })
+		asking.Go(func() { refusals[i] = ask(ctx, voter) })
 	}
 	asking.Wait()
 	return cmp.Or(refusals...)

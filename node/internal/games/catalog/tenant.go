@@ -42,7 +42,7 @@ func visibleStudios(ctx context.Context, state *registry.State) func(studio stri
 
 func studiosPushedFor(state *registry.State, caller push.Caller) func(studio string) bool {
 	pushedFor := map[string]bool{}
-	for _, r := range state.Releases("") {
+	for _, r := range state.ReleasesAndRevisions() {
 		if slices.ContainsFunc(r.History, func(s registry.Step) bool { return s.Phase == registry.Draft && s.Actor == caller.Holder }) {
 			pushedFor[r.Studio] = true
 		}

@@ -62,7 +62,8 @@ type location struct {
 func (s *Site) PageURL(operator, game, moduleDigest string) string {
 	studio, path := releases.BuiltinStudio, "/play/"+url.PathEscape(operator)+"/"
 	for _, r := range s.Registry().Releases(game) {
-		if studio = r.Studio; r.ServesFrontEnd() && r.Module.String() == moduleDigest {
+		studio = r.Studio
+		if r := r.InForce(); r.ServesFrontEnd() && r.Module.String() == moduleDigest {
 			path = "/games/" + url.PathEscape(operator) + "/" + r.FrontEnd.String() + "/"
 		}
 	}
@@ -138,12 +139,13 @@ func (d *download) extend(by time.Duration) {
 	_ = http.NewResponseController(d.ResponseWriter).SetWriteDeadline(d.deadline) // fails only on a closed connection
 }
 
-// isPublished reports whether a blob is an approved front end of the host's studio.
+// isPublished reports whether a blob is an approved front end of the host's studio. A replaced one
+// stays published, because open pages still load its files.
 func (s *Site) isPublished(at location) bool {
 	known, state := s.published.Load(), s.Registry()
 	if known == nil || known.state != state {
 		known = &published{state, map[location]bool{}}
-		for _, r := range state.Releases("") {
+		for _, r := range state.ReleasesAndRevisions() {
 			if r.ServesFrontEnd() {
 				_, host, _ := strings.Cut(s.origin(r.Studio), "://")
 				known.frontEnds[location{host, blobs.Digest(r.FrontEnd)}] = true

@@ -16,10 +16,11 @@ import (
 	"github.com/edgereel/edgereel/node/leader"
 	"github.com/edgereel/edgereel/node/rounds"
 	"github.com/edgereel/edgereel/node/seeds"
+	"github.com/edgereel/edgereel/storage/blobs"
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// MethodHas is the mesh call that asks whether a node has a game module or seed key.
+// MethodHas is the mesh call that asks whether a node has a game module, a seed key or files.
 const MethodHas = "has"
 
 // TransferTimeout limits a leadership transfer. It is short because requests wait
@@ -99,8 +100,15 @@ func (p *Client) Has(ctx context.Context, node string, lack leader.Lack) (bool, 
 	return reply.GetHas(), err
 }
 
+// HasBlobs reports whether a node has stored all the files.
+func (p *Client) HasBlobs(ctx context.Context, node string, digests [][]byte) (bool, error) {
+	var reply edgereelv1.HasReply
+	err := meshcall.Ask(ctx, p.RPC, node, MethodHas, &edgereelv1.HasRequest{Version: WireVersion, Blobs: digests}, &reply)
+	return reply.GetHas(), err
+}
+
 // ServeHas handles MethodHas. ring is nil on a node without seed keys.
-func ServeHas(modules rounds.Modules, ring *seeds.Ring, body []byte) ([]byte, error) {
+func ServeHas(modules rounds.Modules, ring *seeds.Ring, store *blobs.Store, body []byte) ([]byte, error) {
 	var req edgereelv1.HasRequest
 	if err := proto.Unmarshal(body, &req); err != nil {
 		return nil, fmt.Errorf("read the request: %w", err)
@@ -111,6 +119,9 @@ func ServeHas(modules rounds.Modules, ring *seeds.Ring, body []byte) ([]byte, er
 	}
 	if key := req.GetSeedKey(); key != "" {
 		has = has && ring != nil && slices.Contains(ring.KeyIDs(), key)
+	}
+	for _, digest := range req.GetBlobs() {
+		has = has && len(digest) == len(blobs.Digest{}) && store.Has(blobs.Digest(digest))
 	}
 	return proto.Marshal(&edgereelv1.HasReply{Version: WireVersion, Has: has})
 }

@@ -130,3 +130,33 @@ test("a launch retries with one key, and renews its token until the launch ends"
     ["Redeem c", "Redeem c", "ListGames t0", "Renew t0", "Renew t10", "ListGames t20"],
   );
 });
+
+for (const [name, pageUrl, revision, openRound, want] of [
+  ["stays without a revision", "/old/", "", undefined, []],
+  ["reloads for revised rules", "/old/", "1.0.0+r1", undefined, ["/old/"]],
+  ["moves to a revised front end", "/new/", "1.0.0+r1", undefined, ["/new/"]],
+  ["finishes its round before a revision", "/new/", "1.0.0+r1", { round: "r" }, []],
+]) {
+  test(`an open page ${name}`, async (t) => {
+    t.mock.timers.enable({ apis: ["setTimeout", "Date"] });
+    const loaded = [];
+    const location = new URL("https://games.invalid/old/#code=c");
+    location.reload = () => loaded.push(location.pathname);
+    const replaceState = (_state, _title, url = "") => Object.assign(location, { href: new URL(url, location).href });
+    const browser = { location, history: { replaceState }, addEventListener() {} };
+    Object.assign(globalThis, browser);
+    t.after(() => Object.keys(browser).map((key) => delete globalThis[key]));
+    const access = { token: "t", game: "g", expiresInMs: 2000, endsInMs: 60_000, moduleDigest: "m", pageUrl: "/old/" };
+    const wallet = { sessions: [{ game: "g", nextStep: 1, openRound }] };
+    const fetch = async () => Response.json({ access, position: {}, wallet, games: [{ id: "g" }] });
+    const { value: launched } = await launch({ nodes: [{ name: "a", region: "a", url: "https://a.invalid" }], fetch });
+    t.after(launched.close);
+    Object.assign(access, { pageUrl, revision });
+    for (let second = 0; second < 8; second++) {
+      t.mock.timers.tick(1000);
+      await new Promise(setImmediate);
+    }
+    await Promise.race([launched.followRelease(), new Promise(setImmediate)]);
+    assert.deepEqual(loaded, want);
+  });
+}

@@ -13,6 +13,8 @@ const checkEveryMS = 5000;
 /** Obtains the token of a launch and keeps it valid. */
 export class Access {
   onToken: (token: string) => void = () => {};
+  /** The latest response to `obtain`. */
+  latest: GameAccess | undefined;
 
   readonly #config: Omit<PlayerConfig, "wallet" | "token">;
   readonly #nodes: Nodes;
@@ -46,6 +48,7 @@ export class Access {
     this.#renewAtMS = access.expiresInMs < access.endsInMs ? Date.now() + Number(access.expiresInMs) / 2 : Infinity;
     this.#saved = { ...this.#saved, token: access.token, lobbyURL: access.lobbyUrl };
     save(this.#saved);
+    this.latest = access;
     this.onToken(access.token);
     return applied(access);
   }

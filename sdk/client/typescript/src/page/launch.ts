@@ -33,8 +33,9 @@ export interface LaunchedGame {
   /** Formats an amount in the wallet's currency and the player's language. */
   money(minor: Amount): string;
   /**
-   * Reloads the page if a rollout has moved the player to a release with another front end. Call it after the
-   * player has seen a step's result. It sends nothing unless that step was played by another module.
+   * Reloads the page if a rollout has moved the player to a release with another front end, or if a renewal of
+   * the token has reported a revision and no round is open. Call it after the player has seen a step's result. It
+   * sends nothing unless that step was played by another module.
    */
   followRelease(): Promise<void>;
   /** Stops renewing the token, and aborts all requests. */
@@ -93,7 +94,7 @@ async function start(
   const game = games.value.find(({ id }) => id === granted.game);
   if (!game) return refusal("unknown_game", `${granted.game} is not listed`, "Check the operator's catalogue.");
   const { language, lobbyUrl: lobbyURL, demo } = granted;
-  let { moduleDigest } = granted;
+  let { moduleDigest, revision } = granted;
   return applied({
     player,
     session: sat.value,
@@ -106,11 +107,17 @@ async function start(
     demo,
     money: (minor) => formatMoney(minor, read.value, language),
     async followRelease() {
-      const { last } = sat.value;
-      if (options.url || !last || last.moduleDigest === moduleDigest) return;
+      if (options.url) return;
+      const { last, openRound } = sat.value;
+      const { latest } = access;
+      if (!openRound && latest?.moduleDigest === moduleDigest && latest.revision !== revision) {
+        await moveTo(latest.pageUrl);
+        await reload(); // only the rules have changed
+      }
+      if (!last || last.moduleDigest === moduleDigest) return;
       const renewed = await access.obtain();
       if (renewed.effect !== "applied") return;
-      moduleDigest = renewed.value.moduleDigest;
+      ({ moduleDigest, revision } = renewed.value);
       await moveTo(renewed.value.pageUrl);
     },
     close() {
@@ -130,6 +137,10 @@ async function moveTo(pageURL: string): Promise<void> {
   const page = new URL(pageURL, location.href);
   if (page.origin !== location.origin || location.pathname.startsWith(page.pathname)) return;
   history.replaceState(history.state, "", page);
+  await reload();
+}
+
+function reload(): Promise<never> {
   location.reload();
-  await new Promise(() => {});
+  return new Promise(() => {});
 }
