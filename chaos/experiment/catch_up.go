@@ -45,6 +45,8 @@ func awaitCatchUp(ctx context.Context, within time.Duration, nodes []string, pol
 		for _, name := range nodes {
 			if all[name] == nil {
 				behind[name] = "it does not respond"
+			} else if missing := unreported(all[name].GetShardIds(), groups); missing != "" {
+				behind[name] = "no node reports the voters of " + missing
 			} else if problems := voterProblems(name, groups, goalSeq); problems != "" {
 				behind[name] = problems
 			}
@@ -55,15 +57,30 @@ func awaitCatchUp(ctx context.Context, within time.Duration, nodes []string, pol
 	}
 }
 
+// unreported names the registry or the first of the shards if its voters are unknown. No voter
+// could be found behind in such a group.
+func unreported(shards []uint32, groups []group) string {
+	for _, id := range append([]uint32{registryGroup}, shards...) {
+		if !slices.ContainsFunc(groups, func(g group) bool { return g.shard == id && len(g.voters) > 0 }) {
+			return groupName(id)
+		}
+	}
+	return ""
+}
+
+func groupName(id uint32) string {
+	if id == registryGroup {
+		return "the registry"
+	}
+	return fmt.Sprint("shard ", id)
+}
+
 // voterProblems describes the first few replicas of a node that have not caught up.
 func voterProblems(node string, groups []group, goalSeq map[uint32]uint64) string {
 	const shown = 3
 	var problems []string
 	for _, g := range groups {
-		name := fmt.Sprint("shard ", g.shard)
-		if g.shard == registryGroup {
-			name = "the registry"
-		}
+		name := groupName(g.shard)
 		switch s := g.replicas[node]; {
 		case !slices.Contains(g.voters, node):
 		case s == nil:

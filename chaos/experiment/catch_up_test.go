@@ -61,6 +61,22 @@ func TestAwaitCatchUp(t *testing.T) {
 	}
 }
 
+func TestAwaitCatchUp_UnreportedGroup(t *testing.T) {
+	for want, change := range map[string]func(*edgereelv1.StatusResponse){
+		"the registry":           func(s *edgereelv1.StatusResponse) { s.Registry = nil },
+		"voters of the registry": func(s *edgereelv1.StatusResponse) { s.Registry.Voters = nil },
+		"shard 2":                func(s *edgereelv1.StatusResponse) { s.ShardIds = []uint32{1, 2} },
+	} {
+		all := levelStatuses()
+		for _, status := range all {
+			change(status)
+		}
+		if behind := awaitCatchUp(t.Context(), 0, everyNode, func() statuses { return all }); !strings.Contains(behind[ap], want) {
+			t.Errorf("got %q, want %q", behind, want)
+		}
+	}
+}
+
 func TestStatuses_Lag(t *testing.T) {
 	all := levelStatuses()
 	all[ap].Shards[0].ShardSeq, all[ap].Registry.RegistrySeq = 60, 7
