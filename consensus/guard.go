@@ -8,7 +8,7 @@ type (
 	// Life identifies a replica's data directory and one start of the process that
 	// uses it.
 	Life = strictraft.Life
-	// Mark records the latest data directory, process start, term and log position
+	// Mark records the data directory and the latest term and log position
 	// that a node has seen from a voter. A voter that is behind this record has lost
 	// data.
 	Mark = strictraft.Mark
@@ -21,7 +21,12 @@ type (
 	Hello = strictraft.Hello
 	// GuardConfig configures the check for lost state.
 	GuardConfig = strictraft.GuardConfig
+	// Gate makes the replicas in one data directory pass or fail that check together.
+	Gate = strictraft.Gate
 	// Tickets lets callers wait for fsync on a log whose writes return early. A ticket
 	// is a number that identifies all writes made so far.
 	Tickets = strictraft.Tickets
 )
+
+// NewGate returns a closed gate for GuardConfig.Gate.
+func NewGate() *Gate { return strictraft.NewGate() }

@@ -1,6 +1,8 @@
 package consensus
 
 import (
+	"bytes"
+	"errors"
 	"fmt"
 	"testing"
 	"testing/synctest"
@@ -61,6 +63,24 @@ func TestGuard_Permits(t *testing.T) {
 			c.crash(leader.name, 0)
 			c.restart(leader.name)
 		},
+		"the start counts of copies, which v0.5.0 stored": func(c *cluster, _ *simNode) {
+			for _, name := range c.names {
+				n := c.nodes[name]
+				c.close(name)
+				store, err := storage.Open(storage.Config{Dir: n.dir, Cluster: testCluster, Node: name, OnFatal: n.onFatal, Now: time.Now})
+				if err != nil {
+					c.t.Fatal(err)
+				}
+				clean, _ := store.Mark("marks/7")
+				stuck := bytes.ReplaceAll(clean, []byte(`"boot":0,"run":""`), []byte(`"boot":99,"run":"copy"`))
+				if err := errors.Join(store.SetMark("marks/7", stuck), store.Close()); err != nil || bytes.Equal(stuck, clean) {
+					c.t.Fatalf("no start count was planted in %s: %v", clean, err)
+				}
+			}
+			for _, name := range c.names {
+				c.open(name)
+			}
+		},
 		"one after the other": func(c *cluster, _ *simNode) {
 			for _, name := range c.names {
 				c.crash(name, 0)
@@ -109,13 +129,17 @@ func TestGuard_Refuses(t *testing.T) {
 		}, strictraft.ErrLostDisk},
 		"an older copy that ran since": {func(c *cluster, victim *simNode) {
 			c.close(victim.name)
+			c.leader(victim.name) // after this election, the copy differs only in its log
+			c.open(victim.name)
+			c.fill(c.leader(""), "new term", 1)
+			c.close(victim.name)
 			kept := c.copyFolder(victim.name)
 			c.open(victim.name)
 			c.fill(c.leader(""), "more", 3)
 			c.crash(victim.name, 0)
 			c.replaceFolder(victim.name, kept)
 			c.restart(victim.name)
-		}, strictraft.ErrOlderCopy},
+		}, strictraft.ErrLostLog},
 		"a log cut short": {func(c *cluster, victim *simNode) {
 			c.close(victim.name)
 			c.cutLog(victim)

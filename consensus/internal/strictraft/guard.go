@@ -49,7 +49,7 @@ type Hello struct {
 }
 
 // GuardConfig configures the Guard, which keeps a replica that has lost durable state
-// out of its group (PROTOCOL 22). All fields except Logger are required.
+// out of its group (PROTOCOL 22). All fields except Logger and Gate are required.
 type GuardConfig struct {
 	Life  Life
 	Store MarkStore
@@ -60,6 +60,8 @@ type GuardConfig struct {
 	// error. It is called concurrently.
 	Ask    func(ctx context.Context, node string, hello Hello) (Hello, error)
 	Logger *slog.Logger
+	// Gate is shared by the replicas in one data directory.
+	Gate *Gate
 }
 
 // Guard keeps a replica that has lost durable state out of its group. Every replica
@@ -74,7 +76,7 @@ type GuardConfig struct {
 //
 // A nil *Guard is always open and records nothing.
 //
-// The run goroutine owns heard, evidence, founded and latestLog. mu guards progress,
+// The run goroutine owns siblingPassed, heard, evidence, founded and latestLog. mu guards progress,
 // dirty, greeters and told.
 type Guard struct {
 	cfg  GuardConfig
@@ -97,9 +99,11 @@ type Guard struct {
 	// greeted is signaled when a node sends a Hello. That node is evidently up, so the
 	// guard may poll it without waiting for the retry backoff.
 	greeted chan struct{}
-	ctx     context.Context
-	cancel  context.CancelFunc
-	wg      sync.WaitGroup
+	// siblingPassed ends one backoff early, because the gate is waiting for this replica.
+	siblingPassed <-chan struct{}
+	ctx           context.Context
+	cancel        context.CancelFunc
+	wg            sync.WaitGroup
 
 	// persisting is a lock that orders writes to the store. Waiting for a mutex would stop
 	// virtual time.
@@ -141,6 +145,9 @@ func newGuard(cfg GuardConfig, c *Config, refuse func(error)) (*Guard, error) {
 		wake: make(chan struct{}, 1), greeted: make(chan struct{}, 1), persisting: make(chan struct{}, 1), progress: t,
 		heard: map[string]bool{}, evidence: map[string]Mark{},
 	}
+	if cfg.Gate != nil {
+		g.siblingPassed = cfg.Gate.firstPass
+	}
 	if g.log == nil {
 		g.log = slog.New(slog.DiscardHandler)
 	}
@@ -154,9 +161,13 @@ func newGuard(cfg GuardConfig, c *Config, refuse func(error)) (*Guard, error) {
 func (g *Guard) start(r *raft.Raft, snaps raft.SnapshotStore) {
 	g.raft.Store(r)
 	g.ConfiguredBySnapshot(snaps)
-	if !g.staysShut {
-		g.wg.Go(g.run)
+	if g.staysShut {
+		return
 	}
+	if !g.joins || r.LastIndex() > 0 { // an empty replica that joins is never rejected
+		g.cfg.Gate.enter(g)
+	}
+	g.wg.Go(g.run)
 }
 
 // StayShut keeps this replica from ever voting or accepting entries. Call it before

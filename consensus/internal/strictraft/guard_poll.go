@@ -40,10 +40,14 @@ func (g *Guard) run() {
 		}
 		switch {
 		case err == nil:
+			if !g.cfg.Gate.pass(g.ctx, g) {
+				return
+			}
 			g.opened.Store(true)
 			g.log.Info("a majority has been heard: this replica takes part", "took_ms", time.Since(began).Milliseconds())
 			continue
 		case g.final(err):
+			g.cfg.Gate.refuse()
 			g.refuse(err)
 			return
 		case time.Since(noted) > waitingNoted:
@@ -87,6 +91,9 @@ func (g *Guard) waitToAsk(pause time.Duration) (next time.Duration) {
 			return 0
 		case <-timer.C:
 			return min(2*pause, longestAsk)
+		case <-g.siblingPassed:
+			g.siblingPassed = nil
+			return firstAsk
 		case <-g.greeted:
 			if !g.newPeerGreeted() {
 				continue
@@ -235,14 +242,14 @@ func (g *Guard) takeAll(nodes []string, answers []*Hello) {
 }
 
 // take records one voter's response. It ignores the response if that voter's data
-// directory has been replaced or rolled back, because the voter will itself be
+// directory has been replaced, because the voter will itself be
 // excluded.
 func (g *Guard) take(node string, answer *Hello) {
 	g.mu.Lock()
 	known := g.progress.Marks[node]
 	g.mu.Unlock()
 	if err := known.contradicts(answer.Life); err != nil {
-		g.log.Warn("ignoring a voter whose data directory was replaced or rolled back", "voter", node, "error", err)
+		g.log.Warn("ignoring a voter whose data directory was replaced", "voter", node, "error", err)
 		delete(g.heard, node)
 		return
 	}
@@ -278,10 +285,11 @@ func (g *Guard) judge(term uint64, last logPosition) error {
 				"if that does not happen automatically, run `edgereel cluster decommission %s`", node, g.node, err, g.node)}
 		}
 		if err != nil {
-			return &refusedError{fmt.Errorf("%s remembers more of node %s (start %d, term %d, log to %d of term %d) than this data directory holds "+
-				"(start %d, term %d, log to %d of term %d): %w. It must not vote: remove it with `edgereel cluster decommission %s`, empty its data directory, "+
-				"and bring it back as a new member with `edgereel cluster join`",
-				node, g.node, m.Boot, m.Term, m.Index, m.LogTerm, g.cfg.Life.Boot, term, last.index, last.term, err, g.node)}
+			return &refusedError{fmt.Errorf("%s remembers more of node %s (term %d, log to %d of term %d) than this data directory holds "+
+				"(term %d, log to %d of term %d): %w. It must not vote. If the wrong volume is mounted, or the node has also run on another host, "+
+				"start it only on its newest data directory. If that is lost and the other voters have a quorum, remove it with `edgereel cluster decommission %s`, "+
+				"move this directory aside, and bring it back as a new member with `edgereel cluster join`",
+				node, g.node, m.Term, m.Index, m.LogTerm, term, last.index, last.term, err, g.node)}
 		}
 	}
 	return nil

@@ -60,7 +60,7 @@ func TestGuard_Judge(t *testing.T) {
 		answers []Hello
 		want    string // of the error, "" for none
 	}{
-		"a lost disk":  {last: logPosition{1, 1}, answers: []Hello{old}, want: "It must not vote: remove it"},
+		"a lost disk":  {last: logPosition{1, 1}, answers: []Hello{old}, want: "It must not vote. If the wrong volume is mounted"},
 		"not yet left": {joins: true, answers: []Hello{old}, want: "It waits until that one has left the group"},
 		"left since":   {joins: true, answers: []Hello{old, {Node: "a"}}},
 		"a new member, by a snapshot from before it": {joins: true, last: logPosition{3, 90}, answers: []Hello{old, {Node: "b", Marks: map[string]Mark{"x": {Since: 110}}}}},

@@ -14,13 +14,14 @@ type Life struct {
 	// Folder is the ID of the data directory. A new or emptied directory gets a new
 	// ID.
 	Folder string `json:"folder"`
-	// Boot counts the starts with this directory. Run is random for each start, and
-	// distinguishes two copies of a directory that have the same boot count.
+	// Boot counts the starts with this directory. Run is random for each start. Peers of
+	// v0.5.0 and earlier compare both. A Mark leaves them empty, because any copy of a
+	// directory can raise its count by restarting.
 	Boot uint64 `json:"boot"`
 	Run  string `json:"run"`
 }
 
-// Mark records the latest data directory, process start, term and log position that a
+// Mark records the data directory and the latest term and log position that a
 // node has seen from a voter (PROTOCOL 22). The voter persisted each of these before
 // revealing it. Its state can therefore be older than this record only if its data
 // directory was lost or rolled back.
@@ -47,23 +48,16 @@ func (p logPosition) before(o logPosition) bool {
 // Errors that describe which state a node has lost, compared with what its peers have
 // seen from it.
 var (
-	ErrLostDisk  = errors.New("its data directory has been replaced: the disk was lost or the directory was emptied")
-	ErrOlderCopy = errors.New("its data directory does not record its latest start: an older copy was restored")
-	ErrLostTerm  = errors.New("its data directory is older than its last vote: an older copy was restored")
-	ErrLostLog   = errors.New("its log ends before what it acknowledged: the log was truncated, or an older copy was restored")
+	ErrLostDisk = errors.New("its data directory has been replaced: the disk was lost or the directory was emptied")
+	ErrLostTerm = errors.New("its data directory is older than its last vote: an older copy was restored")
+	ErrLostLog  = errors.New("its log ends before what it acknowledged: the log was truncated, or an older copy was restored")
 )
 
 // contradicts returns an error if l shows that the voter's data directory was replaced
-// or rolled back since m was recorded. l must have the same directory ID, and the same
-// or a later process start.
+// since m was recorded.
 func (m Mark) contradicts(l Life) error {
-	switch {
-	case m.Folder == "":
-		return nil
-	case m.Folder != l.Folder:
+	if m.Folder != "" && m.Folder != l.Folder {
 		return ErrLostDisk
-	case l.Boot < m.Boot || l.Boot == m.Boot && l.Run != m.Run:
-		return ErrOlderCopy
 	}
 	return nil
 }
@@ -85,6 +79,7 @@ func (m Mark) exceeds(l Life, term uint64, last logPosition) error {
 
 // merge combines two nodes' records of the same voter, keeping the latest progress.
 func (m Mark) merge(o Mark) Mark {
+	o = o.withoutStart()
 	if o.Since != m.Since {
 		if o.Since > m.Since {
 			return o
@@ -110,11 +105,18 @@ func (m Mark) less(o Mark) bool {
 	return mine.before(other) || mine == other && m.Term < o.Term
 }
 
-// withLife records the voter's directory and run, unless they contradict the known ones.
+// withLife records the voter's directory, unless one is known.
 func (m Mark) withLife(l Life) Mark {
-	if l.Folder != "" && m.contradicts(l) == nil {
-		m.Life = l
+	if m.Folder == "" {
+		m.Folder = l.Folder
 	}
+	return m
+}
+
+// withoutStart drops the process start that v0.5.0 and earlier recorded. It may be a copy's, and
+// would then make a peer of such a release reject the original.
+func (m Mark) withoutStart() Mark {
+	m.Life = Life{Folder: m.Folder}
 	return m
 }
 
@@ -172,6 +174,9 @@ func decodeTable(b []byte) (progressTable, error) {
 	}
 	if stored.Marks == nil {
 		stored.Marks = map[string]Mark{}
+	}
+	for name, m := range stored.Marks {
+		stored.Marks[name] = m.withoutStart()
 	}
 	return stored.progressTable, nil
 }

@@ -17,14 +17,13 @@ func TestMark_Exceeds(t *testing.T) {
 		last logPosition
 		want error
 	}{
-		"nothing lost":           {known, 7, logPosition{3, 9}, nil},
-		"a later start":          {Life{"disk", 6, "next"}, 8, logPosition{4, 1}, nil},
-		"another disk":           {Life{"new", 6, "next"}, 7, logPosition{3, 9}, ErrLostDisk},
-		"a start less":           {Life{"disk", 4, "before"}, 7, logPosition{3, 9}, ErrOlderCopy},
-		"a second fifth start":   {Life{"disk", 5, "twin"}, 7, logPosition{3, 9}, ErrOlderCopy},
-		"a vote less":            {Life{"disk", 6, "next"}, 6, logPosition{3, 9}, ErrLostTerm},
-		"an entry less":          {Life{"disk", 6, "next"}, 7, logPosition{3, 8}, ErrLostLog},
-		"a longer log of before": {Life{"disk", 6, "next"}, 7, logPosition{2, 99}, ErrLostLog},
+		"nothing lost":             {known, 7, logPosition{3, 9}, nil},
+		"a later start":            {Life{"disk", 6, "next"}, 8, logPosition{4, 1}, nil},
+		"another disk":             {Life{"new", 6, "next"}, 7, logPosition{3, 9}, ErrLostDisk},
+		"a copy has started since": {Life{"disk", 4, "before"}, 7, logPosition{3, 9}, nil},
+		"a vote less":              {Life{"disk", 6, "next"}, 6, logPosition{3, 9}, ErrLostTerm},
+		"an entry less":            {Life{"disk", 6, "next"}, 7, logPosition{3, 8}, ErrLostLog},
+		"a longer log of before":   {Life{"disk", 6, "next"}, 7, logPosition{2, 99}, ErrLostLog},
 	} {
 		if err := mark.exceeds(tc.life, tc.term, tc.last); !errors.Is(err, tc.want) {
 			t.Errorf("%s: %v, want %v", name, err, tc.want)
@@ -39,7 +38,7 @@ func TestMark_Exceeds(t *testing.T) {
 // left of its old one, and a voter that was away, keep on telling of the old one.
 func TestTable_NewMembership(t *testing.T) {
 	with, without := servers("a", "b", "x"), servers("a", "b")
-	old := Mark{Life: Life{"old", 5, "run"}, Term: 7, LogTerm: 7, Index: 90}
+	old := Mark{Life: Life{Folder: "old"}, Term: 7, LogTerm: 7, Index: 90}
 	away := progressTable{Marks: map[string]Mark{"x": old}}
 	away.configure(1, with)
 	here := progressTable{Marks: map[string]Mark{}}
@@ -57,7 +56,7 @@ func TestTable_NewMembership(t *testing.T) {
 	}
 	here.learn(away.Marks)
 	here.change("x", func(m Mark) Mark { return m.withLife(Life{"new", 1, "run"}) })
-	want := Mark{Since: 110, Life: Life{"new", 1, "run"}}
+	want := Mark{Since: 110, Life: Life{Folder: "new"}}
 	away.learn(here.Marks)
 	if here.Marks["x"] != want || away.Marks["x"] != want {
 		t.Errorf("%+v here, %+v where the change was missed, want %+v", here.Marks["x"], away.Marks["x"], want)
@@ -67,7 +66,7 @@ func TestTable_NewMembership(t *testing.T) {
 // TestMark_TwoDisks: of two disks under one name the one whose promises are known counts,
 // whoever hears of which first.
 func TestMark_TwoDisks(t *testing.T) {
-	old, empty := Mark{Life: Life{"old", 5, "run"}, Term: 7, LogTerm: 7, Index: 90}, Mark{Life: Life{"new", 1, "run"}, Term: 8}
+	old, empty := Mark{Life: Life{Folder: "old"}, Term: 7, LogTerm: 7, Index: 90}, Mark{Life: Life{Folder: "new"}, Term: 8}
 	if a, b := old.merge(empty), empty.merge(old); a != old || b != old {
 		t.Errorf("remembered are %+v and %+v, want %+v", a, b, old)
 	}
@@ -79,7 +78,7 @@ func TestMark_TwoDisks(t *testing.T) {
 func TestGuard_ToldItsMembership(t *testing.T) {
 	g := &Guard{node: "x", progress: progressTable{Marks: map[string]Mark{}}}
 	g.Configured(120, servers("a", "b", "x"))
-	g.learnLocked(Hello{Node: "a", Marks: map[string]Mark{"x": {Since: 110, Life: Life{"old", 5, "run"}}}})
+	g.learnLocked(Hello{Node: "a", Marks: map[string]Mark{"x": {Since: 110, Life: Life{Folder: "old"}}}})
 	if m := g.progress.Marks["x"]; m != (Mark{Since: 110}) {
 		t.Errorf("it remembers %+v of itself, and would tell the others so", m)
 	}
@@ -90,4 +89,22 @@ func servers(names ...string) (s []raft.Server) {
 		s = append(s, raft.Server{ID: raft.ServerID(n), Address: raft.ServerAddress(n)})
 	}
 	return s
+}
+
+// v0.5.0 also compared start counts. That rejected no directory for good, because each rejected
+// start raised the count. The current rule gives the verdict at which a supervised node ended.
+func TestMark_AsSafeAsStartCounts(t *testing.T) {
+	mark := Mark{Life: Life{"disk", 3, "run"}, Term: 2, LogTerm: 2, Index: 2}
+	for i := range uint64(2 * 4 * 4 * 4 * 4) {
+		life := Life{[]string{"disk", "other"}[i>>8], 1 + i&3, "another run"}
+		term, last := i>>2&3, logPosition{i >> 4 & 3, i >> 6 & 3}
+		admittedBefore := false
+		for boot := life.Boot; boot < life.Boot+4; boot++ {
+			admittedBefore = admittedBefore || life.Folder == mark.Folder && boot > mark.Boot &&
+				term >= mark.Term && (last.term > mark.LogTerm || last.term == mark.LogTerm && last.index >= mark.Index)
+		}
+		if err := mark.exceeds(life, term, last); (err == nil) != admittedBefore {
+			t.Errorf("%+v in term %d with a log to %v: %v, but admitted by v0.5.0: %v", life, term, last, err, admittedBefore)
+		}
+	}
 }
