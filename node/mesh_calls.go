@@ -25,6 +25,7 @@ import (
 	"github.com/edgereel/edgereel/node/internal/games/catalog"
 	"github.com/edgereel/edgereel/node/internal/games/checks"
 	"github.com/edgereel/edgereel/node/internal/mesh/access"
+	"github.com/edgereel/edgereel/node/internal/mesh/copies"
 	"github.com/edgereel/edgereel/node/internal/mesh/peers"
 	"github.com/edgereel/edgereel/node/internal/mesh/relay"
 	"github.com/edgereel/edgereel/node/internal/recovery/history"
@@ -58,6 +59,7 @@ var meshMethods = map[string]func(*Node, meshCall) ([]byte, error){
 	relay.MethodMessage:    func(n *Node, c meshCall) ([]byte, error) { return n.relay.ServeMessage(c.body) },
 	peers.MethodClock:      func(n *Node, _ meshCall) ([]byte, error) { return n.peers.ServeClock() },
 	healthpoll.Method:      func(n *Node, _ meshCall) ([]byte, error) { return n.health.Serve() },
+	copies.Method:          func(n *Node, c meshCall) ([]byte, error) { return copies.Serve(n.mesh, c.body), nil },
 	reach.Method:           func(n *Node, c meshCall) ([]byte, error) { return n.callBack(c.ctx, c.peer) },
 	trust.Method:           func(n *Node, c meshCall) ([]byte, error) { return n.trust.Serve(c.ctx, c.peer, c.body) },
 	members.MethodOperate:  func(n *Node, c meshCall) ([]byte, error) { return n.cluster.ServeOperate(c.ctx, c.body) },

@@ -111,6 +111,7 @@ type Node struct {
 	origin       *predecessor.Origin
 	manager      *replica.Manager
 	incarnation  consensus.Life
+	gate         *consensus.Gate
 	// recovered is the ID of the cluster from which the data was recovered, or empty.
 	recovered string
 	games     catalog.Games
@@ -213,7 +214,7 @@ func New(ctx context.Context, opts Options) (*Node, error) {
 	n.hold = members.Hold{DataDir: n.cfg.Data, Groups: &n.groups}
 	n.ctx, n.cancel = context.WithCancelCause(context.WithoutCancel(ctx))
 	for _, start := range []func() error{
-		n.startSecrets, n.startStore, n.startTransport, n.startPlacement, n.startMembership, n.startReplicaManager,
+		n.startSecrets, n.startStore, n.startTransport, n.startAdmission, n.startPlacement, n.startMembership, n.startReplicaManager,
 		n.startRegistry, n.startRoster, n.startFence, n.startGames, n.startSeamless, n.startShards, n.startEligibility, n.startTrust, n.startBackup, n.startPublic, n.startAdmin,
 	} {
 		if err := start(); err != nil {

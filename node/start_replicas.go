@@ -50,6 +50,7 @@ func (n *Node) openReplicas(freeSlots []int) (follow func(), err error) {
 		return nil, err
 	}
 	h.publish()
+	n.gate.Seal()
 	if n.opts.OnStore != nil {
 		journals := map[uint32]*storage.Journal{}
 		for _, r := range n.replicas.All() {

@@ -31,7 +31,7 @@ import (
 
 func (n *Node) startReplicaManager() error {
 	cfg := replica.Config{
-		Store: n.store, DataDir: n.cfg.Data, Incarnation: n.incarnation, Hello: n.peers.Hello, AllowSnapshot: n.disk.AllowSnapshot,
+		Store: n.store, DataDir: n.cfg.Data, Incarnation: n.incarnation, Gate: n.gate, Hello: n.peers.Hello, AllowSnapshot: n.disk.AllowSnapshot,
 		Now: n.now, Log: n.log, Fatal: n.fatal,
 	}
 	if n.opts.Logs != nil {

@@ -22,6 +22,10 @@ const (
 	codeExpired   = 4 // certificate expired
 	codeOverload  = 5 // a queue is full
 	codeRevoked   = 6 // certificate is revoked
+
+	codeNotAdmitted   = 7 // the process may try again
+	codeRunsElsewhere = 8 // see ErrRunsElsewhere
+	codeSuperseded    = 9 // see ErrSuperseded
 )
 
 // meshVersion is the byte a server sends once it has accepted a peer.
@@ -105,6 +109,9 @@ func (e *Endpoint) newConn(qc *quic.Conn, usage x509.ExtKeyUsage) (*Conn, error)
 	return c, nil
 }
 
+// dialed reports whether this side opened the connection.
+func (c *Conn) dialed() bool { return c.usage == x509.ExtKeyUsageServerAuth }
+
 func (c *Conn) lifeLeft() time.Duration {
 	return c.endpoint.credentials.Load().current(c.certificates())[0].NotAfter.Sub(c.endpoint.cfg.Now())
 }
@@ -140,7 +147,7 @@ func (c *Conn) sayAccepted() error {
 	if err != nil {
 		return fmt.Errorf("accept connection of %s: %w", c.peer, err)
 	}
-	if _, err := stream.Write([]byte{meshVersion, featureRaft2}); err != nil {
+	if _, err := stream.Write(c.endpoint.admission.Load().self().appendTo([]byte{meshVersion, featureRaft2})); err != nil {
 		return fmt.Errorf("accept connection of %s: %w", c.peer, err)
 	}
 	// The dialer cancels the stream as soon as it has read the bytes, so Close may fail
@@ -149,23 +156,24 @@ func (c *Conn) sayAccepted() error {
 	return nil
 }
 
-func awaitAccepted(ctx context.Context, qc *quic.Conn) (features byte, err error) {
+func awaitAccepted(ctx context.Context, qc *quic.Conn) (features byte, process processInfo, err error) {
 	stream, err := qc.AcceptUniStream(ctx)
 	if err != nil {
-		return 0, err
+		return 0, process, err
 	}
 	if deadline, ok := ctx.Deadline(); ok {
 		_ = stream.SetReadDeadline(deadline)
 	}
 	var greeting [2]byte
 	if n, err := io.ReadFull(stream, greeting[:]); n == 0 {
-		return 0, fmt.Errorf("read mesh version: %w", err)
+		return 0, process, fmt.Errorf("read mesh version: %w", err)
 	}
 	if greeting[0] != meshVersion {
-		return 0, fmt.Errorf("peer speaks mesh version %d, this process %d", greeting[0], meshVersion)
+		return 0, process, fmt.Errorf("peer speaks mesh version %d, this process %d", greeting[0], meshVersion)
 	}
+	process, err = readProcessInfo(stream)
 	stream.CancelRead(codeDone)
-	return greeting[1], nil
+	return greeting[1], process, err
 }
 
 // OpenStream opens a stream to the peer. It blocks while the peer's stream limit is

@@ -36,15 +36,21 @@ func (e *Endpoint) Dial(ctx context.Context, addr, alpn string, want Want) (*Con
 	defer cancel()
 	defer context.AfterFunc(e.ctx, cancel)()
 
-	qc, err := e.quic.Dial(ctx, udp, e.clientTLS(alpn, want), e.dialConfig())
+	admission := e.admission.Load()
+	if err := admission.awaitVerified(ctx, alpn); err != nil {
+		return nil, fmt.Errorf("dial %s for %s: %w", addr, alpn, err)
+	}
+	var peer Identity
+	qc, err := e.quic.Dial(ctx, udp, e.clientTLS(alpn, func(id Identity) error { peer = id; return want(id) }), e.dialConfig())
 	if err != nil {
 		return nil, fmt.Errorf("dial %s for %s: %w", addr, alpn, explain(err))
 	}
-	features, err := awaitAccepted(ctx, qc)
+	features, process, err := awaitAccepted(ctx, qc)
 	if err != nil {
 		if closed, ok := errors.AsType[*quic.ApplicationError](err); ok && closed.Remote && closed.ErrorCode == codeRevoked && e.cfg.OnRevoked != nil {
 			e.cfg.OnRevoked()
 		}
+		admission.refusedBy(peer.Node, err)
 		_ = qc.CloseWithError(codeDone, "")
 		return nil, fmt.Errorf("dial %s for %s: peer did not accept the connection: %w", addr, alpn, explain(err))
 	}
@@ -54,6 +60,9 @@ func (e *Endpoint) Dial(ctx context.Context, addr, alpn string, want Want) (*Con
 		return nil, fmt.Errorf("dial %s for %s: %w", addr, alpn, err)
 	}
 	conn.features = features
+	if err := admission.admit(ctx, conn, process.id); err != nil {
+		return nil, fmt.Errorf("dial %s for %s: %w", addr, alpn, err)
+	}
 	conn.followKeyChanges()
 	e.dialed.Add(1)
 	return conn, nil

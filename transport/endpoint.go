@@ -117,6 +117,7 @@ type Endpoint struct {
 	newcomers   *newcomers
 	traffic     trafficMeter
 	credentials atomic.Pointer[Credentials]
+	admission   atomic.Pointer[admission]
 	keyChanged  atomic.Bool // whether SetCredentials has ever replaced the private key
 	// onRefused is called with an address that reported "port unreachable". The mesh
 	// sets it.
@@ -375,8 +376,7 @@ func (e *Endpoint) admit(qc *quic.Conn) (*Conn, func(context.Context, *Conn)) {
 		return nil, nil
 	}
 	if isMesh(conn.alpn) {
-		if err := conn.sayAccepted(); err != nil {
-			e.cfg.Logger.Debug("a peer left before it was accepted", "error", err)
+		if !conn.greet() {
 			conn.Close(codeDone, "")
 			return nil, nil
 		}

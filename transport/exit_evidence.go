@@ -63,11 +63,15 @@ func (g *exitEvidence) refused(addr netip.AddrPort) {
 // ended is called when a connection to a node ends. It records evidence that the node
 // has exited if the cause was a QUIC stateless reset or the node's shutdown.
 func (g *exitEvidence) ended(node string, cause error) {
-	var reset *quic.StatelessResetError
-	var closed *quic.ApplicationError
-	if errors.As(cause, &reset) || errors.As(cause, &closed) && closed.Remote && closed.ErrorCode == codeClosing {
+	if showsExit(cause) {
 		g.note(node)
 	}
+}
+
+func showsExit(cause error) bool {
+	var reset *quic.StatelessResetError
+	var closed *quic.ApplicationError
+	return errors.As(cause, &reset) || errors.As(cause, &closed) && closed.Remote && closed.ErrorCode == codeClosing
 }
 
 func (g *exitEvidence) note(node string) {

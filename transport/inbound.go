@@ -13,7 +13,7 @@ func (e *Endpoint) newestInbound(node string, alpns ...string) *Conn {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	for _, conn := range slices.Backward(e.inbound.All()) {
-		if conn.peer.Node == node && slices.Contains(alpns, conn.alpn) {
+		if conn.peer.Node == node && conn.established.Load() && slices.Contains(alpns, conn.alpn) {
 			return conn
 		}
 	}

@@ -113,7 +113,7 @@ func (e *Endpoint) clientTLS(alpn string, want Want) *tls.Config {
 	return &tls.Config{
 		MinVersion:             tls.VersionTLS13,
 		NextProtos:             []string{alpn},
-		ServerName:             "edgereel",
+		ServerName:             e.admission.Load().self().serverName(),
 		SessionTicketsDisabled: true,
 		Time:                   e.cfg.Now,
 		// Nodes are known by SPIFFE id, not by host name: VerifyConnection

@@ -11,7 +11,7 @@ import (
 
 // linkMetrics have a series for each connected node.
 type linkMetrics struct {
-	roundTrip, loss, lossy, rate *prometheus.GaugeVec
+	roundTrip, loss, lossy, rate, copies *prometheus.GaugeVec
 
 	mu    sync.Mutex
 	peers map[string]bool
@@ -23,7 +23,8 @@ func (l *linkMetrics) create() []prometheus.Collector {
 	l.loss = gauge("link_loss_ratio", "Part of the packets to a connected node that were lost in the last two minutes. It is a lower bound.", "peer")
 	l.lossy = gauge("link_lossy", "1 if the packet loss to a connected node is high, and not only in one short burst.", "peer")
 	l.rate = gauge("link_sent_bytes_per_second", "Rate at which this node has sent to a connected node in the last 20 s.", "peer")
-	return []prometheus.Collector{l.roundTrip, l.loss, l.lossy, l.rate}
+	l.copies = gauge("refused_copy", "1 if this node has refused a second process of a running voter in the last five minutes; absent otherwise.", "peer", "address")
+	return []prometheus.Collector{l.roundTrip, l.loss, l.lossy, l.rate, l.copies}
 }
 
 // Links sets the figures of this node's links, and removes those of nodes that are not listed.
@@ -46,5 +47,14 @@ func (m *Metrics) Links(links []*edgereelv1.MeshLink) {
 		for _, g := range []*prometheus.GaugeVec{l.roundTrip, l.loss, l.lossy, l.rate} {
 			g.DeleteLabelValues(peer)
 		}
+	}
+}
+
+// RefusedCopy sets whether a copy of a running voter has recently called from an address.
+func (m *Metrics) RefusedCopy(peer, address string, recent bool) {
+	if recent {
+		m.links.copies.WithLabelValues(peer, address).Set(1)
+	} else {
+		m.links.copies.DeleteLabelValues(peer, address)
 	}
 }

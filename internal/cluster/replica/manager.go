@@ -21,6 +21,8 @@ type Config struct {
 	DataDir string
 	// Incarnation is the result of ReadIncarnation.
 	Incarnation consensus.Life
+	// Gate, if set, keeps all replicas out of their groups if one has lost data.
+	Gate *consensus.Gate
 	// Hello calls another node's replica of a group to exchange the Raft progress that
 	// the voters have recorded for each other. This reveals a replica that has lost
 	// data (PROTOCOL 22).
@@ -110,7 +112,7 @@ func (m *Manager) fatalHandler(shard uint32, st State) func(error) {
 			err = errors.Join(fmt.Errorf("%w; the next start creates a new replica and keeps %s", err, m.Store.JournalDir(st.StoreID(shard))), m.Update(shard, st.Copy, func(now *State) { *now = st.next() }))
 		} else if errors.As(err, &diverged) {
 			err = fmt.Errorf("%w; this build may apply entries differently from the one that wrote %s: keep the data directory, do not upgrade any other node, and start that build again. "+
-				"If that build also stops and the other voters have a quorum, rejoin this node as a new member with an empty data directory", err, m.Store.JournalDir(st.StoreID(shard)))
+				"If that build also stops and the other voters have a quorum, move the data directory aside and rejoin this node as a new member", err, m.Store.JournalDir(st.StoreID(shard)))
 		}
 		m.Fatal(err)
 	}

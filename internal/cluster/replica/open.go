@@ -158,7 +158,7 @@ func (m *Manager) openRaftStorage(storeID uint32) (storage.GroupLog, *storage.Sn
 // entries that it acknowledged (PROTOCOL 22).
 func (m *Manager) guard(group uint32, st State) *consensus.GuardConfig {
 	return &consensus.GuardConfig{
-		Life: m.Incarnation, Store: m.Store, Key: fmt.Sprintf("marks/%08x", st.StoreID(group)), Logger: m.Log.With("group", group),
+		Life: m.Incarnation, Gate: m.Gate, Store: m.Store, Key: fmt.Sprintf("marks/%08x", st.StoreID(group)), Logger: m.Log.With("group", group),
 		Ask: func(ctx context.Context, node string, hello consensus.Hello) (consensus.Hello, error) {
 			return m.Hello(ctx, node, group, hello)
 		},

@@ -285,3 +285,13 @@ func TestDiagnose_UnreachableVoter(t *testing.T) {
 		t.Errorf("with another voter down: %+v", found)
 	}
 }
+
+func TestDiagnose_RefusedCopy(t *testing.T) {
+	nodes := healthy(t)
+	for i := range 2 {
+		nodes[i].Metrics = metrics(t, map[string]float64{`edgereel_refused_copy{peer="ap",address="192.0.2.7:7443"}`: 1})
+	}
+	if found := Diagnose(nodes, nil); len(found) != 1 || !finding.OK(found) || found[0].Check != "copy of ap" || strings.Count(found[0].Says, "192.0.2.7:7443") != 1 {
+		t.Errorf("got %+v, want one warning with the copy's address", found)
+	}
+}

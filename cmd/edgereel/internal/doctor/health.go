@@ -12,7 +12,7 @@ import (
 	"github.com/edgereel/edgereel/internal/cluster/health"
 )
 
-const rejoin = "if it has lost its data or a CA rotation has locked it out, join it again (`edgereel cluster invite --help`)"
+const rejoin = "make sure that the right volume is mounted and that it runs on only one host; if it has lost its data or a CA rotation has locked it out, join it again (`edgereel cluster invite --help`)"
 
 // voters reports the running voters that their leaders find unhealthy.
 func (c *cluster) voters() {

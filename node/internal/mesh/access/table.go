@@ -31,6 +31,7 @@ var table = map[string]Rule{
 	"browser-url":    Nodes,
 	"clock":          Nodes,
 	"digests":        Nodes, // a node reports only on itself, within a quota
+	"process":        Nodes,
 	"reach":          Nodes,
 	"registry-state": Nodes,
 

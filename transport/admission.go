@@ -1,0 +1,213 @@
+package transport
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/quic-go/quic-go"
+)
+
+// A copy of a voter's disk has the voter's certificate. Each node therefore talks to only one
+// process of a voter at a time, and judges a new process before any handler sees it (PROTOCOL 22).
+
+var (
+	// ErrRunsElsewhere means that another process with this node's identity is running.
+	ErrRunsElsewhere = errors.New("this node is already running elsewhere")
+	// ErrSuperseded means that another process has used this node's vote since this one started.
+	ErrSuperseded = errors.New("another process has run as this node in the meantime")
+
+	errStillConnected = errors.New("the node's previous process is still connected")
+)
+
+// AdmissionConfig configures [Mesh.AdmitOneProcess]. All fields are required.
+type AdmissionConfig struct {
+	// Process is a random ID of this process, of up to 63 lower-case letters and digits.
+	Process string
+	// Verified is closed once this process may vote. Its Raft connections wait for that.
+	Verified <-chan struct{}
+	// IsVoter selects the nodes that may have only one process. It must not block.
+	IsVoter func(node string) bool
+	// Confirm returns nil if the other voters do not object to a node's new process (see
+	// [Mesh.ObjectsTo]). It is called if the previous process has merely fallen silent.
+	Confirm func(ctx context.Context, node, process string) error
+	// OnCopy is called when a second process of a running node is refused.
+	OnCopy func(node, addr string)
+	// OnRefused is called with ErrRunsElsewhere or ErrSuperseded if this process must exit.
+	OnRefused func(error)
+}
+
+// AdmitOneProcess makes the mesh's endpoint refuse a second process of a voter, for all mesh
+// protocols and in both directions. Call it before the endpoint dials or runs.
+func (m *Mesh) AdmitOneProcess(cfg AdmissionConfig) {
+	m.cfg.Endpoint.admission.Store(&admission{cfg: cfg, mesh: m, voters: map[string]*voterProcesses{}})
+}
+
+// ObjectsTo reports whether this node is connected to another process of a voter, or knows that
+// the given process has been superseded.
+func (m *Mesh) ObjectsTo(node, process string) bool {
+	a := m.cfg.Endpoint.admission.Load()
+	if a == nil {
+		return false
+	}
+	v := a.voter(node)
+	return v.isSuperseded(process) || v.snapshot().connectedInsteadOf(process)
+}
+
+// admission judges the processes of voters. A nil *admission admits all. mu guards the map.
+type admission struct {
+	cfg  AdmissionConfig
+	mesh *Mesh
+	// accepted is set once a peer has accepted a connection from this process.
+	accepted atomic.Bool
+
+	mu     sync.Mutex
+	voters map[string]*voterProcesses
+}
+
+func (a *admission) voter(node string) *voterProcesses {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.voters[node] == nil {
+		a.voters[node] = &voterProcesses{superseded: map[string]bool{}}
+	}
+	return a.voters[node]
+}
+
+// self returns what this process tells its peers about itself.
+func (a *admission) self() processInfo {
+	if a == nil {
+		return processInfo{}
+	}
+	select {
+	case <-a.cfg.Verified:
+		return processInfo{id: a.cfg.Process, starting: !a.accepted.Load()}
+	default:
+		return processInfo{id: a.cfg.Process, starting: true}
+	}
+}
+
+// awaitVerified holds back a Raft connection until this process may vote. A peer thus knows that
+// a process with which it had no such connection has promised it nothing.
+func (a *admission) awaitVerified(ctx context.Context, alpn string) error {
+	if a == nil || alpn != ALPNRaft {
+		return nil
+	}
+	select {
+	case <-a.cfg.Verified:
+		return nil
+	case <-ctx.Done():
+		return fmt.Errorf("wait for the check of this node's data: %w", ctx.Err())
+	}
+}
+
+// admit closes a new mesh connection and returns the reason, unless the peer's process may use it.
+func (a *admission) admit(ctx context.Context, c *Conn, process string) error {
+	if a == nil {
+		return nil
+	}
+	if c.dialed() {
+		a.accepted.Store(true)
+	}
+	if c.peer.Role != RoleNode || !a.cfg.IsVoter(c.peer.Node) {
+		return nil
+	}
+	v := a.voter(c.peer.Node)
+	for {
+		previous := v.snapshot()
+		err := a.judge(ctx, c, process, previous)
+		if err == nil && v.add(c, process, previous) {
+			return nil
+		}
+		if err == nil || !v.snapshot().sameAs(previous) {
+			continue // another connection was judged in the meantime
+		}
+		code := uint64(codeNotAdmitted)
+		switch {
+		case errors.Is(err, ErrRunsElsewhere):
+			code = codeRunsElsewhere
+			a.cfg.OnCopy(c.peer.Node, c.RemoteAddr().String())
+		case errors.Is(err, ErrSuperseded):
+			code = codeSuperseded
+		}
+		c.Close(code, err.Error())
+		return fmt.Errorf("refused a process of node %s: %w", c.peer.Node, err)
+	}
+}
+
+// judge returns nil if the process behind c may take the place of the previous one.
+func (a *admission) judge(ctx context.Context, c *Conn, process string, previous processState) error {
+	node, from := c.peer.Node, c.RemoteAddr().String()
+	switch {
+	case a.voter(node).isSuperseded(process):
+		return ErrSuperseded
+	case !previous.known && c.dialed(), previous.known && previous.id == process:
+		return nil
+	case previous.source == from: // it has restarted on the same socket address
+		return nil
+	case previous.known && GenerationOf(c.peerCerts[0]) > previous.generation: // it was invited again
+		return nil
+	}
+	advertised, _ := a.mesh.resolve(ctx, node) // a node that has just joined has no address yet
+	if !previous.open && (previous.exited || from == advertised) {
+		return nil
+	}
+	patience := 2 * c.endpoint.cfg.HandshakeTimeout
+	if previous.known && !previous.connected { // it is probably dead, so do not hold up a restart
+		patience = min(patience, 100*time.Millisecond+3*previous.rtt)
+	}
+	addrs := slices.DeleteFunc(slices.Compact([]string{advertised, previous.source}), func(addr string) bool { return addr == "" || addr == from })
+	found, err := a.search(ctx, patience, node, process, addrs)
+	switch now := a.voter(node).snapshot(); {
+	case err != nil:
+		return err
+	case now.connectedInsteadOf(process):
+		return errStillConnected
+	case found || from == advertised || !now.known || now.exited || now.id == process:
+		return nil
+	}
+	// The previous process may be running on the other side of a partition.
+	return a.cfg.Confirm(ctx, node, process)
+}
+
+// search asks which process of a node responds at each address. It reports whether the given
+// process does, and returns an error as soon as another one does.
+func (a *admission) search(ctx context.Context, patience time.Duration, node, process string, addrs []string) (found bool, _ error) {
+	var probes sync.WaitGroup
+	defer probes.Wait()
+	ctx, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	responses := make(chan *processInfo, len(addrs))
+	for _, addr := range addrs {
+		probes.Go(func() { responses <- a.mesh.cfg.Endpoint.processAt(ctx, addr, node) })
+	}
+	for range addrs {
+		switch other := <-responses; {
+		case other == nil || a.voter(node).isSuperseded(other.id):
+		case other.id == process:
+			found = true
+		case other.starting: // it may yet be rejected, so the caller must not exit
+			return false, errors.New("another process of the node is starting")
+		default:
+			return false, ErrRunsElsewhere
+		}
+	}
+	return found, nil
+}
+
+// refusedBy handles the error with which a peer has closed a dial. A process that has been
+// admitted ignores the claim that it is the copy, because that peer may just have met the copy first.
+func (a *admission) refusedBy(node string, cause error) {
+	closed, ok := errors.AsType[*quic.ApplicationError](cause)
+	switch {
+	case a == nil || !ok || !closed.Remote || !a.cfg.IsVoter(node):
+	case closed.ErrorCode == codeRunsElsewhere && a.self().starting:
+		a.cfg.OnRefused(fmt.Errorf("%w, according to %s", ErrRunsElsewhere, node))
+	case closed.ErrorCode == codeSuperseded:
+		a.cfg.OnRefused(fmt.Errorf("%w, according to %s", ErrSuperseded, node))
+	}
+}

@@ -1,0 +1,140 @@
+package transport
+
+import (
+	"context"
+	"errors"
+	"math/rand/v2"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/edgereel/edgereel/transport/simnet"
+)
+
+// admissionWorld has the node "judge", and processes of the voter "x", whose address is the host "x".
+type admissionWorld struct {
+	t               *testing.T
+	ca              *testCA
+	network         *simnet.Network
+	judge, original *testProcess
+	// unconfirmed is the response of the other voters.
+	unconfirmed error
+}
+
+type testProcess struct {
+	*testNode
+	copies  chan string
+	refused chan error
+}
+
+// start runs a process. Without an ID, it does not name itself, like one of v0.5.0.
+func (w *admissionWorld) start(node, host, id string) *testProcess {
+	socket, err := w.network.ListenPacket(host, 1)
+	if err != nil {
+		w.t.Fatal(err)
+	}
+	w.network.Up(host)
+	resolve := func(node string) (string, error) { return w.network.AddHost(node).String() + ":1", nil }
+	p := &testProcess{meshNode(w.t, w.ca, node, socket, resolve), make(chan string, 8), make(chan error, 8)}
+	verified := make(chan struct{})
+	close(verified)
+	if id != "" {
+		p.mesh.AdmitOneProcess(AdmissionConfig{
+			Process: id, Verified: verified, IsVoter: func(string) bool { return true },
+			Confirm: func(context.Context, string, string) error { return w.unconfirmed },
+			OnCopy:  func(_, addr string) { p.copies <- addr }, OnRefused: func(err error) { p.refused <- err },
+		})
+	}
+	for _, alpn := range MeshALPNs() {
+		p.endpoint.Handle(alpn, func(ctx context.Context, _ *Conn) { <-ctx.Done() })
+	}
+	run(w.t, p.endpoint)
+	return p
+}
+
+// admits checks that the judge accepts a process without waiting for any timeout.
+func (w *admissionWorld) admits(p *testProcess, alpn string) {
+	w.t.Helper()
+	began := time.Now()
+	if _, err := p.mesh.Conn(w.t.Context(), "judge", alpn); err != nil || time.Since(began) > 200*time.Millisecond {
+		w.t.Fatalf("after %s of virtual time: %v", time.Since(began), err)
+	}
+}
+
+// refuses checks that the judge refuses a process, and whether that is told to exit.
+func (w *admissionWorld) refuses(p *testProcess, exit error) {
+	w.t.Helper()
+	_, err := p.mesh.Conn(w.t.Context(), "judge", ALPNGossip)
+	var told error
+	if len(p.refused) > 0 {
+		told = <-p.refused
+	}
+	if err == nil || !errors.Is(told, exit) {
+		w.t.Fatalf("the dial returned %v, and the process was told %v; want a refusal and %v", err, told, exit)
+	}
+}
+
+// displace admits a copy while the original is cut off, and then stops the copy.
+func (w *admissionWorld) displace(alpn string) {
+	w.network.Down("x")
+	pass(10 * time.Second)
+	clone := w.start("x", "elsewhere", "second")
+	w.refuses(clone, nil)
+	w.unconfirmed = nil
+	w.admits(clone, alpn)
+	clone.endpoint.Close()
+	w.network.Up("x")
+}
+
+func TestAdmission_OneProcessOfAVoter(t *testing.T) {
+	for name, test := range map[string]func(*admissionWorld){
+		"a copy is refused and named": func(w *admissionWorld) {
+			clone := w.start("x", "elsewhere", "second")
+			w.refuses(clone, ErrRunsElsewhere)
+			if got := <-w.judge.copies; got != clone.endpoint.Addr().String() {
+				w.t.Errorf("the copy is reported at %s", got)
+			}
+			if _, err := w.judge.endpoint.Dial(w.t.Context(), clone.endpoint.Addr().String(), ALPNRaft, AnyNode()); !errors.Is(err, ErrRunsElsewhere) {
+				w.t.Errorf("a dial to the copy returned %v", err)
+			}
+			w.admits(w.original, ALPNRaft)
+		},
+		"a copy of an earlier release is refused": func(w *admissionWorld) { w.refuses(w.start("x", "elsewhere", ""), nil) },
+		"a copy calls a restarted peer first": func(w *admissionWorld) {
+			w.judge.endpoint.Close()
+			w.start("judge", "judge", "restarted")
+			w.refuses(w.start("x", "elsewhere", "second"), ErrRunsElsewhere)
+		},
+		"a restart after a crash": func(w *admissionWorld) {
+			w.network.Down("x")
+			w.original.endpoint.Close()
+			w.admits(w.start("x", "x", "second"), ALPNRaft)
+		},
+		"a move after a shutdown": func(w *admissionWorld) {
+			w.original.endpoint.Close()
+			w.admits(w.start("x", "elsewhere", "second"), ALPNRaft)
+		},
+		"the original returns if the copy could not vote": func(w *admissionWorld) {
+			w.displace(ALPNRPC)
+			w.admits(w.original, ALPNRaft)
+		},
+		"the original exits if the copy could vote": func(w *admissionWorld) {
+			w.displace(ALPNRaft)
+			w.refuses(w.original, ErrSuperseded)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				w := &admissionWorld{t: t, ca: newTestCA(t, "test"), unconfirmed: errors.New("the other voters are down")}
+				w.network = simnet.New(simnet.Config{Rand: rand.New(rand.NewPCG(1, 2)), Default: simnet.Path{Delay: time.Millisecond}})
+				t.Cleanup(func() { w.network.Close() })
+				w.judge, w.original = w.start("judge", "judge", "judge"), w.start("x", "x", "first")
+				w.admits(w.original, ALPNRPC)
+				if _, err := w.judge.mesh.Conn(t.Context(), "x", ALPNRPC); err != nil {
+					t.Fatal(err)
+				}
+				test(w)
+			})
+		})
+	}
+}
