@@ -61,7 +61,7 @@ func (in *spawned) replaceDisks(ctx context.Context, nodes []string, put func(no
 
 // supervise waits until the nodes are ready, and restarts those that exit meanwhile.
 //
-// A node may exit once after it gets its original disk back. Its peers last saw it
+// A node of v0.5.0 or earlier may exit once after it gets its original disk back. Its peers last saw it
 // running on the replacement disk, so they may mistake the original for a stale copy
 // and reject the node. They accept it on its next start.
 func (in *spawned) supervise(ctx context.Context, nodes []string) error {

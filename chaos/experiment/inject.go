@@ -53,7 +53,7 @@ type injector func(in *spawned, ctx context.Context, i scenario.Injection, nodes
 func injectors() map[string]injector {
 	m := map[string]injector{
 		"kill": injectKill, "pause_kill": injectPauseKill, "crash_loop": injectCrashLoop, "pause": injectPause, "starve": injectStarve, "collector_down": injectCollectorDown, "stop": injectStop, "upgrade": injectStop,
-		"overload": injectOverload, "lose_disk": injectLoseDisk, "flip_byte": injectFlipByte, "old_disk": injectOldDisk,
+		"overload": injectOverload, "lose_disk": injectLoseDisk, "flip_byte": injectFlipByte, "old_disk": injectOldDisk, "clone": injectClone,
 		"certificate_expiry": injectExpiry, "double_submit": injectDouble, "module_swap": injectSwap,
 		"join_twice": injectJoinTwice, "replaced_node": injectReplacedNode, "key_service_down": injectKeyServiceDown,
 		"module_trap": injectBadGame, "module_runaway": injectBadGame, faultGrow: injectGrow, faultShrink: injectShrink,

@@ -174,6 +174,6 @@ func (r *run) hold(ctx context.Context, i scenario.Injection, made effect, event
 			return
 		}
 	}
-	event.Kind, event.Text = EventRefused, "the node did not serve"
+	event.Kind, event.Text = EventRefused, "the process did not serve"
 	r.event(event)
 }

@@ -36,7 +36,11 @@ func (c *Cluster) Start(name string) error {
 	err = c.links.Open(name)
 	var p *Process
 	if err == nil {
-		p, err = c.launch(m)
+		p, err = c.launch(m, m.logFile(), func() {
+			if err := c.links.Shut(m.name); err != nil {
+				c.cfg.Logger.Warn("cannot close the proxy port of an exited node", "node", m.name, "error", err)
+			}
+		})
 	}
 	if err != nil {
 		return fmt.Errorf("start %s: %w", name, err)
@@ -46,8 +50,8 @@ func (c *Cluster) Start(name string) error {
 }
 
 // launch starts a node process and a goroutine that waits for it to exit.
-func (c *Cluster) launch(m *member) (*Process, error) {
-	out, err := os.OpenFile(m.logFile(), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
+func (c *Cluster) launch(m *member, logFile string, onExit func(), env ...string) (*Process, error) {
+	out, err := os.OpenFile(logFile, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
 	if err != nil {
 		return nil, fmt.Errorf("open its log: %w", err)
 	}
@@ -56,7 +60,7 @@ func (c *Cluster) launch(m *member) (*Process, error) {
 		executable = other
 	}
 	cmd := exec.Command(executable, "node", "--config", c.made.Config(m.name)) //nolint:noctx // the binary under test; it outlives the call and is stopped by signals
-	cmd.Stdout, cmd.Stderr, cmd.Env = out, out, child.WithoutSettings(os.Environ())
+	cmd.Stdout, cmd.Stderr, cmd.Env = out, out, append(child.WithoutSettings(os.Environ()), env...)
 	child.Detach(cmd)
 	wait, err := child.Start(cmd, syscall.SIGKILL)
 	_ = out.Close() // the child has its own descriptor
@@ -66,9 +70,7 @@ func (c *Cluster) launch(m *member) (*Process, error) {
 	p := &Process{cmd: cmd, ended: make(chan struct{})}
 	c.exits.Go(func() {
 		p.how = describe(wait())
-		if err := c.links.Shut(m.name); err != nil {
-			c.cfg.Logger.Warn("cannot close the proxy port of an exited node", "node", m.name, "error", err)
-		}
+		onExit()
 		close(p.ended)
 	})
 	return p, nil

@@ -223,6 +223,7 @@ func diskFaults() []Fault {
 		{Name: "join_twice", Lasts: true, Downs: true},
 		{Name: "replaced_node", Lasts: true, Downs: true, Refused: true},
 		{Name: "key_service_down", Lasts: true, Downs: true},
+		{Name: "clone", Lasts: true, Params: map[string]Param{"age": {SortDuration, "3s"}}, Ahead: "age"},
 		{Name: "lose_disk", Lasts: true, Downs: true, Refused: true},
 		{
 			Name: "old_disk", Lasts: true, Downs: true, Refused: true,

@@ -206,7 +206,10 @@ func (c *Cluster) OperatorToken() string { return c.operatorToken }
 
 // Start starts the node of member i with its existing files.
 func (c *Cluster) Start(ctx context.Context, i int) error {
-	m := c.members[i]
+	return c.start(ctx, c.members[i], i < len(c.cfg.Regions)) // an invited voter has only one port
+}
+
+func (c *Cluster) start(ctx context.Context, m *Member, hasPublicPort bool) error {
 	if m.Node != nil {
 		return fmt.Errorf("start %s: already running", m.Name)
 	}
@@ -220,7 +223,7 @@ func (c *Cluster) Start(ctx context.Context, i int) error {
 	if sockets.Mesh, err = c.network.ListenPacket(m.Name, meshPort); err != nil {
 		return fmt.Errorf("start %s: %w", m.Name, err)
 	}
-	if i < len(c.cfg.Regions) { // an invited voter has only one port
+	if hasPublicPort {
 		if sockets.Public, err = c.network.ListenPacket(m.Name, publicPort); err != nil {
 			return fmt.Errorf("start %s: %w", m.Name, errors.Join(err, sockets.Mesh.Close()))
 		}
@@ -260,11 +263,18 @@ func (c *Cluster) Start(ctx context.Context, i int) error {
 // sectors. Each journal keeps the beginning of its unsynced data, up to keepUnsynced
 // bytes.
 func (c *Cluster) Kill(keepUnsynced int64, members ...int) {
+	var victims []*Member
 	for _, i := range members {
-		c.network.Down(c.members[i].Name)
+		victims = append(victims, c.members[i])
 	}
-	for _, i := range members {
-		m := c.members[i]
+	c.kill(keepUnsynced, victims...)
+}
+
+func (c *Cluster) kill(keepUnsynced int64, members ...*Member) {
+	for _, m := range members {
+		c.network.Down(m.Name)
+	}
+	for _, m := range members {
 		if m.Node == nil {
 			continue
 		}
@@ -278,15 +288,15 @@ func (c *Cluster) Kill(keepUnsynced int64, members ...int) {
 		}
 	}
 	var ends sync.WaitGroup
-	for _, i := range members {
-		if m := c.members[i]; m.Node != nil {
+	for _, m := range members {
+		if m.Node != nil {
 			// Close is expected to fail, because the node's files have been abandoned.
 			ends.Go(func() { _ = m.Node.Close() })
 		}
 	}
 	ends.Wait()
-	for _, i := range members {
-		c.members[i].Node = nil
+	for _, m := range members {
+		m.Node = nil
 	}
 }
 

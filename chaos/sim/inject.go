@@ -137,6 +137,8 @@ func (c *Cluster) apply(ctx context.Context, f Fault, target int) error {
 		return c.badSync(ctx, f, target)
 	case OldFolder:
 		return c.oldFolder(ctx, f, target)
+	case Clone:
+		return c.clone(ctx, f, target)
 	case Expiry:
 		return c.expiry(ctx, f, target)
 	case DeadForwarder:

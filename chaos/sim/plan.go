@@ -71,6 +71,11 @@ const (
 	// OldFolder starts the node on an old or empty data directory. The cluster must
 	// reject the node, which is then removed and added as a new member.
 	OldFolder Kind = "old folder"
+	// Clone starts a copy of the node on another host, from its current disk or, if Fault.Persisted
+	// is set, an older one. Fault.KeepUnsynced modulo 5 selects the situation: every voter is copied
+	// (0), the copy reaches only a peer that has lost the original (1) or all other voters (2), or
+	// the original is stopped (3) or isolated (4). Plan never draws it.
+	Clone Kind = "clone"
 	// Skew sets the node's clock an hour ahead or back. Drift makes it run fast.
 	Skew  Kind = "skew"
 	Drift Kind = "drift"

@@ -26,7 +26,7 @@ type diskCopy struct {
 	logs *memfs.FS
 }
 
-// copyDisk copies the files of a node that is down.
+// copyDisk copies the files of a node that is not writing.
 func (m *Member) copyDisk(name string) (*diskCopy, error) {
 	f := &diskCopy{dir: filepath.Join(filepath.Dir(m.config.Data), name), logs: m.logs.Clone()}
 	if err := errors.Join(os.RemoveAll(f.dir), os.CopyFS(f.dir, os.DirFS(m.config.Data))); err != nil {

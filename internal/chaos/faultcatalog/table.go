@@ -44,6 +44,7 @@ var table = []Fault{
 	{"torn_write", "", []Runner{Run}, "kills the node and leaves its last write incomplete"},
 	{"flip_byte", "rot", []Runner{Run, Shards}, "corrupts a byte of a file while the node is down; the node must never serve the corrupt data"},
 	{"lose_disk", "", []Runner{Run}, "kills the node and deletes its data directory; it must be rejected and rejoin as a new member"},
+	{"clone", "", []Runner{Run, Whole}, "starts a second process on a copy of the node's data directory; it must be refused"},
 	{"old_disk", "old folder", []Runner{Run, Whole, Shards}, "restarts the node on an older copy of its data directory; it must be rejected"},
 	{"rewind", "", []Runner{Whole}, "restarts all nodes on older files; this tests the checker, which must report the loss"},
 
