@@ -71,7 +71,7 @@ func (c Config) logFS() FS {
 func (s *Store) openLog() error {
 	if s.identity.log == LogBolt {
 		if names, err := s.cfg.logFS().List(); err == nil && len(names) > 0 {
-			return fmt.Errorf("%w: %s specifies a bolt log, but log segments exist; restore the matching file, or remove the whole directory and let the node rejoin as a new member",
+			return fmt.Errorf("%w: %s specifies a bolt log, but log segments exist; "+adviceIfIncomplete,
 				ErrMissing, nodeFileName)
 		}
 		return nil
@@ -130,3 +130,7 @@ func (s synchronous) DeleteRange(lo, hi uint64) error {
 	}
 	return s.Await(s.Ticket())
 }
+
+// adviceIfIncomplete ends the errors about a data directory whose files do not belong together.
+const adviceIfIncomplete = "check that the right volume is mounted and was copied completely; " +
+	"if the file is lost and the other voters have a quorum, move the whole directory aside and let the node rejoin as a new member"

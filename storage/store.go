@@ -252,7 +252,7 @@ func putIdentity(tx *bbolt.Tx, id identity) error {
 // place, so a node file always has an identity.
 func create(cfg Config, path string) error {
 	if names, err := cfg.logFS().List(); err == nil && len(names) > 0 {
-		return fmt.Errorf("%w: %s has a log but no %s; restore the file, or remove the whole directory and let the node rejoin as a new member",
+		return fmt.Errorf("%w: %s has a log but no %s; "+adviceIfIncomplete,
 			ErrMissing, cfg.Dir, nodeFileName)
 	}
 	for _, name := range []string{journalFolder, snapshotFolder} {
@@ -260,7 +260,7 @@ func create(cfg Config, path string) error {
 			continue
 		}
 		if entries, err := os.ReadDir(filepath.Join(cfg.Dir, name)); err == nil && len(entries) > 0 {
-			return fmt.Errorf("%w: %s has a %s directory but no %s; restore the file, or remove the whole directory and let the node rejoin as a new member",
+			return fmt.Errorf("%w: %s has a %s directory but no %s; "+adviceIfIncomplete,
 				ErrMissing, cfg.Dir, name, nodeFileName)
 		}
 	}

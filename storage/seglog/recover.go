@@ -92,7 +92,7 @@ func (l *Log) list() ([]uint64, error) {
 // begin starts an empty log.
 func (l *Log) begin() error {
 	if l.cfg.Existing {
-		return fmt.Errorf("%w: %s holds no log segment; restore the directory, or let the node rejoin as a new member",
+		return fmt.Errorf("%w: %s holds no log segment; check that its volume is mounted; if the log is lost and the other voters have a quorum, let the node rejoin as a new member",
 			disk.ErrMissing, l.cfg.Dir)
 	}
 	s, err := l.makeSegment()

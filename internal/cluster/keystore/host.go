@@ -104,9 +104,9 @@ func (h Host) hasData(cfg config.Config) (bool, error) {
 	case storage.IsDamage(err): // the node repairs corruption at startup
 		return true, nil
 	case err != nil:
-		return false, fmt.Errorf("%w; stop the node if it runs, or join into an empty directory", err)
+		return false, fmt.Errorf("%w; stop the node if it runs; otherwise keep this directory, and join into a new one", err)
 	case last == 1: // only the bootstrap entry, which would make the node consider itself a voter
-		return false, fmt.Errorf("%s holds no ledger, since the node was started on an empty disk: empty that directory and repeat the command", cfg.Data)
+		return false, fmt.Errorf("%s holds no ledger, since the node was started on an empty disk: mount the right volume if it still exists, or else empty that directory, and repeat the command", cfg.Data)
 	}
 	return last > 0, nil
 }

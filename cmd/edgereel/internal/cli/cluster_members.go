@@ -114,7 +114,7 @@ func (d *clusterDecommission) Run(ctx context.Context, std *streams) error {
 	if err := report.print(std.out, "left"); err != nil {
 		return err
 	}
-	_, err = fmt.Fprintf(std.out, "%s can be stopped; empty its data directory before it joins again\n", d.Node)
+	_, err = fmt.Fprintf(std.out, "%s can be stopped; before it joins again, move its data directory aside, and keep that until `edgereel doctor` passes\n", d.Node)
 	return err
 }
 
