@@ -125,7 +125,7 @@ func TestMesh_EveryProtocolAndMethodAgainstEveryIdentity(t *testing.T) {
 			ca     *transport.Authority
 			issue  transport.IssueConfig
 		}{
-			{"a voter named in node.yaml", voter, p.authority, transport.IssueConfig{Identity: nodeNamed(target)}},
+			{"a copy of the running voter", stranger, p.authority, transport.IssueConfig{Identity: nodeNamed(target)}},
 			{"a voter in the trust record", voter, p.authority, transport.IssueConfig{Identity: nodeNamed("joined")}},
 			{"an invited voter", voter, p.authority, transport.IssueConfig{Identity: nodeNamed("invited")}},
 			{"a voter known only by its certificate", voter, p.authority, transport.IssueConfig{Identity: nodeNamed("new"), Voter: true}},
