@@ -57,7 +57,7 @@ type waiting struct {
 // node committed.
 func (p *proposer) hand(draft *wallet.Draft, anchored time.Duration) (raft.ApplyFuture, error) {
 	header := wallet.Header{
-		Version: p.version(), Proposer: p.cfg.Node, StampMS: p.cfg.Now().UnixMilli(), SinceAnchorMS: anchored.Milliseconds(),
+		Version: p.version(), Proposer: p.cfg.Node, StampMS: p.stampMS(anchored), SinceAnchorMS: anchored.Milliseconds(),
 	}
 	if _, err := io.ReadFull(p.cfg.Rand, header.Salt[:]); err != nil {
 		return nil, p.group.retryable(CodeNotReady, fmt.Errorf("draw a salt: %w", err))

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/edgereel/edgereel/wallet"
@@ -13,9 +14,17 @@ import (
 // readings, which bounds the timestamps of later entries.
 const (
 	anchorEvery   = time.Minute
-	clockSlackMS  = 2_000
 	clocksTimeout = 400 * time.Millisecond
+	// clockSlack is how far the first majority's clocks may differ from the leader's before it
+	// asks the other voters too.
+	clockSlack = 2 * time.Second
+	// stampSlackMS is how far the leader's clock may be from shard time and still stamp entries.
+	stampSlackMS = 500
 )
+
+// MaxClockDrift is the largest difference at which voters' clocks still confirm each other
+// (PROTOCOL 2). It equals the time by which a token may be used before it was issued.
+const MaxClockDrift = 10 * time.Second
 
 // term is the leader's state for its current term.
 type term struct {
@@ -29,6 +38,9 @@ type term struct {
 	anchoredAt time.Time
 	askedAt    time.Time
 	readings   chan readings
+	// anchorMS is the shard time after those readings. While a new leader commits its first
+	// readings, it is their median.
+	anchorMS int64
 	// buildsAskedAt is when the voters were last asked for their ledger versions.
 	// builds receives the newest version that they all support.
 	buildsAskedAt time.Time
@@ -113,6 +125,7 @@ func (p *proposer) open(ctx context.Context) error {
 		p.cfg.Logger.Warn("leader not ready", "shard", p.cfg.Shard, "term", number, "error", err)
 		return err
 	}
+	p.term.anchorMS = slices.Sorted(slices.Values(r.ms))[(len(r.ms)-1)/2]
 	if initialized {
 		anchor := &wallet.Clock{Meta: wallet.Meta{Actor: p.cfg.Node}, ReadingsMS: r.ms}
 		if err := p.enter(number, []wallet.Op{anchor}, 1); err != nil {
@@ -164,6 +177,9 @@ func (p *proposer) enter(number uint64, ops []wallet.Op, owed int) error {
 	}
 	if err := p.checkOpening(a.results, owed); err != nil {
 		return fmt.Errorf("open term %d: %w", number, err)
+	}
+	if owed > 0 { // the last required operation is the anchor
+		p.term.anchorMS = a.results[owed-1].TimeMS
 	}
 	return nil
 }
@@ -277,8 +293,18 @@ func (p *proposer) commitClocks(r readings, meta wallet.Meta) (wallet.Result, er
 		return wallet.Result{}, err
 	}
 	p.alarmJump(a.results)
-	p.term.anchoredAt = r.at
+	p.term.anchoredAt, p.term.anchorMS = r.at, a.results[0].TimeMS
 	return a.results[0], nil
+}
+
+// stampMS returns the timestamp of a new entry. If the local clock is off, it continues from the
+// anchor instead, because a slow clock would stall shard time and delay every round.
+func (p *proposer) stampMS(sinceAnchor time.Duration) int64 {
+	ownMS, agreedMS := p.cfg.Now().UnixMilli(), p.term.anchorMS+sinceAnchor.Milliseconds()
+	if max(ownMS-agreedMS, agreedMS-ownMS) > stampSlackMS {
+		return agreedMS
+	}
+	return ownMS
 }
 
 // alarmJump logs an error if the shard rejected a jump in the voters' clocks. Shard
@@ -293,7 +319,7 @@ func (p *proposer) alarmJump(results []wallet.Result) {
 
 // askClocks reads the clocks of the first majority that responds. If those clocks
 // disagree with this node's clock, it asks all voters. This prevents one peer that
-// responds quickly with the wrong time from deposing a correct leader.
+// responds quickly with the wrong time from deposing a correct leader or setting shard time.
 func (p *proposer) askClocks(ctx context.Context) readings {
 	asked, cancel := context.WithTimeout(ctx, clocksTimeout)
 	defer cancel()
@@ -302,14 +328,19 @@ func (p *proposer) askClocks(ctx context.Context) readings {
 	if err != nil {
 		return readings{err: fmt.Errorf("compare clocks: %w", err)}
 	}
-	if !p.agree(ms) && len(ms) < len(voters) {
-		ms = p.askEach(asked)
+	r := readings{ms: ms, at: time.Now()}
+	if !p.agree(ms, clockSlack) && len(ms) < len(voters) {
+		if all := p.askEach(ctx); len(all) > len(ms) {
+			r = readings{ms: all, at: time.Now()}
+		}
 	}
-	return readings{ms: ms, at: time.Now()}
+	return r
 }
 
 // askEach reads this node's clock and those of all peers that answer.
 func (p *proposer) askEach(ctx context.Context) []int64 {
+	ctx, cancel := context.WithTimeout(ctx, clocksTimeout)
+	defer cancel()
 	voters := p.group.Voters()
 	pairs := make(chan []int64, len(voters))
 	asked := 0
@@ -335,13 +366,13 @@ func (p *proposer) askEach(ctx context.Context) []int64 {
 	return all
 }
 
-// agree reports whether a majority of the voters have a clock within clockSlackMS of
+// agree reports whether a majority of the voters have a clock within limit of
 // the local clock. This node counts toward that majority.
-func (p *proposer) agree(clocksMS []int64) bool {
+func (p *proposer) agree(clocksMS []int64, limit time.Duration) bool {
 	own := p.cfg.Now().UnixMilli()
 	near := 0
 	for _, ms := range clocksMS {
-		if ms-own <= clockSlackMS && own-ms <= clockSlackMS {
+		if max(ms-own, own-ms) <= limit.Milliseconds() {
 			near++
 		}
 	}
@@ -349,14 +380,15 @@ func (p *proposer) agree(clocksMS []int64) bool {
 }
 
 // checkClocks validates readings, and transfers leadership if this node's clock
-// disagrees with the majority.
+// is further than MaxClockDrift from the majority. A smaller error needs no transfer, because
+// shard time follows the readings and not the leader's clock.
 func (p *proposer) checkClocks(r readings) error {
 	switch {
 	case r.err != nil:
 		return r.err
 	case len(r.ms) > len(p.group.Voters()):
 		return fmt.Errorf("compare clocks: %d readings of %d voters", len(r.ms), len(p.group.Voters()))
-	case p.agree(r.ms):
+	case p.agree(r.ms, MaxClockDrift):
 		return nil
 	}
 	p.cfg.Logger.Error("this node's clock is off: it does not lead", "shard", p.cfg.Shard,

@@ -2,6 +2,7 @@ package consensus
 
 import (
 	"errors"
+	"fmt"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -63,6 +64,44 @@ func TestGroup_PeerClockOff(t *testing.T) {
 			for _, name := range c.names {
 				c.close(name)
 			}
+		}
+	})
+}
+
+// With a few seconds of drift, the leader stays, and shard time neither stalls nor leaves the
+// range of the clocks. With more, two voters cannot tell which of them is right.
+func TestGroup_ClocksDrift(t *testing.T) {
+	tier.CI(t)
+	synctest.Test(t, func(t *testing.T) {
+		const drift = 3 * time.Second
+		c := newCluster(t, 67)
+		c.builds = map[string]uint8{"a": wallet.Version, "b": wallet.Version, "c": wallet.Version}
+		leader, id, deposits := c.start(), wallet.ID{1, 1}, 0
+		leader.must(openWallet(id))
+		check := func(n *simNode, seconds int, limit time.Duration) {
+			t.Helper()
+			var last time.Time
+			for range seconds {
+				deposits++
+				at := time.UnixMilli(n.must(deposit(id, fmt.Sprint("d", deposits), 1)).TimeMS)
+				if time.Until(at).Abs() > limit || !at.After(last) {
+					t.Fatalf("at deposit %d, shard time is off by %s and has advanced by %s", deposits, time.Until(at), at.Sub(last))
+				}
+				last = at
+				settle(time.Second)
+			}
+		}
+		leader.bend(-drift)
+		c.other(leader.name).bend(drift)
+		check(leader, 70, time.Second)
+
+		c.close(leader.name)
+		next := c.leader(leader.name)
+		check(next, 5, drift)
+
+		next.bend(time.Minute)
+		if _, err := next.group.ConfirmClocks(t.Context(), "test"); err == nil {
+			t.Error("two clocks that are a minute apart set shard time")
 		}
 	})
 }

@@ -161,7 +161,7 @@ func (c *cluster) clocks() {
 	median := slices.Sorted(maps.Values(offsets))[len(offsets)/2]
 	for _, n := range c.nodes {
 		if off, read := offsets[n.Name]; read && (off-median).Abs() > clockLimit {
-			c.fail("clock of "+n.Name, fmt.Sprintf("it is off by %s, so the node cannot lead a shard", (off-median).Round(100*time.Millisecond)), "fix time synchronization (NTP) on its host")
+			c.fail("clock of "+n.Name, fmt.Sprintf("it is off by %s, and a voter that is 10s off cannot lead a shard", (off-median).Round(100*time.Millisecond)), "fix time synchronization (NTP) on its host")
 		}
 	}
 }

@@ -17,7 +17,7 @@ import (
 	"github.com/edgereel/edgereel/transport"
 )
 
-// clockLimit is the clock skew above which a node may not lead shards.
+// clockLimit is the clock skew above which a running cluster raises an alert.
 const clockLimit = 2 * time.Second
 
 // network binds the node's addresses and tests connectivity to the other nodes.
@@ -82,7 +82,7 @@ func peer(seen reach.Peer, p config.Peer, overTCP bool) finding.Finding {
 		f.Do = "allow UDP through the firewall to this host, and check its address in `peers` of that node's node.yaml"
 	case seen.ClockAhead.Abs()-seen.RoundTrip/2 > clockLimit:
 		f.Says = fmt.Sprintf("its clock and this one are %s apart", round(seen.ClockAhead.Abs()))
-		f.Do = "fix time synchronisation on the host with the wrong clock: its node cannot lead shards"
+		f.Do = "fix time synchronisation on the host with the wrong clock: a voter that is 10s off cannot lead shards"
 	default:
 		f.State, f.Says = finding.Fine, fmt.Sprintf("reached in %s, both ways", round(seen.RoundTrip))
 		if seen.From == reach.Unknown {

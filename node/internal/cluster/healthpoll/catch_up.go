@@ -6,6 +6,7 @@ import (
 	"time"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/internal/cluster/health"
 )
 
@@ -79,6 +80,6 @@ func (h lagHistory) catchUp() *edgereelv1.CatchUp {
 // lagExplainsProblem is false if the voter has a fault that catching up would not cure.
 func (p peer) lagExplainsProblem(group uint32) bool {
 	r := p.Replicas[group]
-	return p.responded && p.clockOffset <= maxClockOffset && r.Leader != "" &&
+	return p.responded && p.clockOffset <= consensus.MaxClockDrift && r.Leader != "" &&
 		(r.Trouble == "" || r.Trouble == notInitialized || strings.HasPrefix(r.Trouble, health.Stalled))
 }

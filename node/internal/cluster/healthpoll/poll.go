@@ -27,9 +27,6 @@ const (
 	validIntervals = 3 * callIntervals
 )
 
-// maxClockOffset is the offset beyond which voters do not confirm each other's time.
-const maxClockOffset = 2 * time.Second
-
 // Service polls the other voters and judges them. It is safe for concurrent use.
 type Service struct {
 	Roster *members.Roster

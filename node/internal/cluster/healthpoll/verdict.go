@@ -7,6 +7,7 @@ import (
 	"time"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/internal/cluster/health"
 )
 
@@ -46,8 +47,8 @@ func (p peer) problem(group uint32, dueIndex uint64) string {
 		return "it does not respond to the leader"
 	case !found:
 		return "it has no replica"
-	case p.clockOffset > maxClockOffset:
-		return fmt.Sprintf("its clock differs from the leader's by more than %s", maxClockOffset)
+	case p.clockOffset > consensus.MaxClockDrift:
+		return fmt.Sprintf("its clock differs from the leader's by more than %s", consensus.MaxClockDrift)
 	}
 	return replica.Problem(dueIndex)
 }
