@@ -21,6 +21,7 @@ import (
 	"github.com/edgereel/edgereel/internal/testkit/loopback"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/node/internal/cluster/clustertime"
 	"github.com/edgereel/edgereel/transport/play"
 )
 
@@ -214,14 +215,18 @@ func (c launchCluster) testLifetimes(t *testing.T) {
 		t.Errorf("the last renewal returned %v", last)
 	}
 
-	defer c.clockAhead.Store(0)
-	c.clockAhead.Store(int64(time.Minute))
+	setClocks := func(ahead time.Duration) {
+		c.clockAhead.Store(int64(ahead))
+		<-time.After(2 * clustertime.Interval) // in virtual time, until the voters have agreed
+	}
+	defer setClocks(0)
+	setClocks(time.Minute)
 	returns(t, "token_expired", c.launches(0, last.GetToken()).Renew, &edgereelv1.RenewRequest{})
 	returns(t, "", c.launches(0, first.GetToken()).Renew, &edgereelv1.RenewRequest{})
 	returns(t, "token_expired", c.launches(0, unused).Redeem, redeem)
 	returns(t, "token_expired", c.launches(0, used).Redeem, newRedeem())
 	returns(t, "", c.launches(0, used).Redeem, redeem)
-	c.clockAhead.Store(int64(6 * time.Minute))
+	setClocks(6 * time.Minute)
 	returns(t, "token_expired", c.launches(0, used).Redeem, redeem)
 }
 

@@ -30,6 +30,7 @@ import (
 	"github.com/edgereel/edgereel/node/internal/backup/shipper"
 	"github.com/edgereel/edgereel/node/internal/casino/pots"
 	"github.com/edgereel/edgereel/node/internal/casino/wallets"
+	"github.com/edgereel/edgereel/node/internal/cluster/clustertime"
 	"github.com/edgereel/edgereel/node/internal/cluster/healthpoll"
 	"github.com/edgereel/edgereel/node/internal/cluster/members"
 	"github.com/edgereel/edgereel/node/internal/cluster/monitor"
@@ -80,7 +81,11 @@ type Node struct {
 	cfg  config.Config
 	tel  *telemetry.Telemetry
 	log  *slog.Logger
-	now  func() time.Time
+
+	// now is the host's clock, for durations and for comparisons with other hosts. Whatever dates or
+	// expires data must use clock (PROTOCOL 2).
+	now   func() time.Time
+	clock *clustertime.Clock
 
 	mesh         *transport.Mesh
 	heartbeats   *raftnet.Heartbeats
@@ -202,7 +207,7 @@ func New(ctx context.Context, opts Options) (*Node, error) {
 		opts.Games = games.All()
 	}
 	n := &Node{
-		opts: opts, cfg: opts.Config, tel: opts.Telemetry, log: opts.Telemetry.Log, now: opts.Now,
+		opts: opts, cfg: opts.Config, tel: opts.Telemetry, log: opts.Telemetry.Log, now: opts.Now, clock: clustertime.New(opts.Now),
 		replicas: replica.NewSet(), cores: consensus.NewCores(runtime.GOMAXPROCS(0)), times: leader.NewTimes(),
 		restarting: make(chan struct{}), closed: make(chan struct{}),
 	}
@@ -215,7 +220,7 @@ func New(ctx context.Context, opts Options) (*Node, error) {
 	n.ctx, n.cancel = context.WithCancelCause(context.WithoutCancel(ctx))
 	for _, start := range []func() error{
 		n.startSecrets, n.startStore, n.startTransport, n.startAdmission, n.startPlacement, n.startMembership, n.startReplicaManager,
-		n.startRegistry, n.startRoster, n.startFence, n.startGames, n.startSeamless, n.startShards, n.startEligibility, n.startTrust, n.startBackup, n.startPublic, n.startAdmin,
+		n.startRegistry, n.startRoster, n.startFence, n.startGames, n.startSeamless, n.startShards, n.startClock, n.startEligibility, n.startTrust, n.startBackup, n.startPublic, n.startAdmin,
 	} {
 		if err := start(); err != nil {
 			if n.ctx.Err() != nil {
@@ -234,7 +239,7 @@ func New(ctx context.Context, opts Options) (*Node, error) {
 	n.wg.Go(func() { n.links.Run(n.ctx, n.tel.Metrics.Links) })
 	n.wg.Go(func() { n.monitor.Run(n.ctx) })
 	if opts.Binary != "" {
-		n.runUntilClose("digests", n.digests.Run)
+		n.runUntilClose("digests", n.runDigests)
 	}
 	n.log.Info("node started", "build", Build(), "boot", n.store.Boot(), "public", n.cfg.Addresses.Public)
 	return n, nil

@@ -33,7 +33,7 @@ func (n *Node) startBackup() error {
 		Groups:   func() []uint32 { return append([]uint32{backup.Registry}, n.shardIDs()...) },
 		Keys:     &shipper.NodeKeys{Store: n.keys, Config: n.configInForce, SegmentRecords: n.opts.SegmentRecords, Placement: n.newestPlacement, Voters: n.currentVoters},
 		VotersOf: n.placedVoters, RegionOf: n.roster.RegionOf, Activated: n.sharesUploads, Suspect: n.fence.Suspect,
-		Interval: cmp.Or(n.opts.BackupInterval, n.cfg.Backup.Interval()), Metrics: n.tel.Metrics, Now: n.now, Log: n.log,
+		Interval: cmp.Or(n.opts.BackupInterval, n.cfg.Backup.Interval()), Metrics: n.tel.Metrics, Now: n.clock.Now, AwaitTime: n.clock.Await, Log: n.log,
 	}
 	if !slices.Contains(n.cfg.Registry.Voters, n.cfg.Node) { // it has joined
 		if cfg.Announcer, err = n.openBackup(); err != nil {
@@ -43,12 +43,12 @@ func (n *Node) startBackup() error {
 	n.backup.Shipper, n.backup.Origin, n.backupWriter = shipper.New(cfg), n.origin, writer
 	if n.registryLog != nil {
 		n.runUntilClose("backup of the registry", func(ctx context.Context) {
-			n.backup.Shipper.Offer(ctx, backup.Registry, shipper.Registry{Group: n.registryLog, State: n.registry.State, Blobs: n.blobs, Now: n.now})
+			n.backup.Shipper.Offer(ctx, backup.Registry, shipper.Registry{Group: n.registryLog, State: n.registry.State, Blobs: n.blobs, Now: n.clock.Now})
 		})
 	}
 	n.forEachReplica("backup of the shards", func(ctx context.Context, r *replica.Replica) {
 		roots := func(firstSeq, lastSeq uint64) ([]byte, error) { return n.roots(ctx, r.Shard, firstSeq, lastSeq) }
-		n.backup.Shipper.Offer(ctx, r.Shard, shipper.Shard{Group: r.Group, ID: r.Shard, Journal: r.Journal, KeyFiles: keyfiles.DirOf(n.cfg.Data, r.Shard), Roots: roots, Now: n.now})
+		n.backup.Shipper.Offer(ctx, r.Shard, shipper.Shard{Group: r.Group, ID: r.Shard, Journal: r.Journal, KeyFiles: keyfiles.DirOf(n.cfg.Data, r.Shard), Roots: roots, Now: n.clock.Now})
 	})
 	n.runUntilClose("backup", n.backup.Shipper.Run)
 	n.log.Info("backup started", "target", writer.Store.String(), "signer", writer.Signer())

@@ -37,8 +37,8 @@ const (
 func (n *Node) startRegistry() error {
 	machine := registry.NewMachine()
 	cfg := registry.Config{
-		Node: n.cfg.Node, Voters: n.cfg.Registry.Voters, Presumed: n.presumedVoters, Machine: machine, Mesh: n.rpc, Now: n.now, Rand: n.opts.Rand, Logger: n.log,
-		OnJackpotStep: n.opts.OnJackpotStep,
+		Node: n.cfg.Node, Voters: n.cfg.Registry.Voters, Presumed: n.presumedVoters, Machine: machine, Mesh: n.rpc, Now: n.clock.Now, Rand: n.opts.Rand, Logger: n.log,
+		OnJackpotStep: n.opts.OnJackpotStep, AwaitTime: n.clock.Await,
 	}
 	if n.cfg.Registry.Join || slices.Contains(cfg.Voters, n.cfg.Node) {
 		if err := n.openRegistryLog(machine); err != nil {

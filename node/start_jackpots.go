@@ -10,7 +10,7 @@ func (n *Node) newPots() *pots.Service {
 	return pots.New(pots.Config{
 		Cluster: n.cfg.Cluster, Node: n.cfg.Node, Registry: n.registry, Mesh: n.rpc, Shards: n.shardIDs, Voters: n.roster.AlivePeers, Reports: n.jackpotReports,
 		Fenced:  func() bool { return n.fence.ReplacedBy() != "" || n.fence.Refusal(replica.RegistryGroup) != nil },
-		ByToken: n.approvals().ByToken, OnStep: n.opts.OnJackpotStep, Metrics: n.tel.Metrics, Now: n.now, Log: n.log,
+		ByToken: n.approvals().ByToken, OnStep: n.opts.OnJackpotStep, Metrics: n.tel.Metrics, Now: n.clock.Now, Log: n.log,
 	})
 }
 

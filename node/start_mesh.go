@@ -163,7 +163,10 @@ func (n *Node) startMembership() error {
 	}
 	n.onClose("membership", started.Close)
 	n.gossip = started
-	n.peers = &peers.Client{Node: n.cfg.Node, RPC: n.rpc, Now: n.now, Gossip: n.gossip, MaxVersion: n.hold.MaxVersion, MaxRules: n.hold.MaxRules, MaxTableBytes: n.cfg.Limits.MaxBlobBytes}
+	n.peers = &peers.Client{
+		Node: n.cfg.Node, RPC: n.rpc, Now: n.now, Gossip: n.gossip, MaxVersion: n.hold.MaxVersion, MaxRules: n.hold.MaxRules, MaxTableBytes: n.cfg.Limits.MaxBlobBytes,
+		WrongClock: n.clock.IsWrong,
+	}
 	n.replication = &links.Replication{Up: n.peers.Up, Log: n.log}
 	return nil
 }

@@ -27,7 +27,7 @@ func (n *Node) startPublic() error {
 	pruner := n.startRetention()
 	n.startTrees(pruner)
 	auditor := &audit.Service{
-		Node: n.cfg.Node, Modules: n.releases, Seeds: n.keys, Operator: gateway.AuditedOperator, Shards: n.auditedShards, Now: n.now,
+		Node: n.cfg.Node, Modules: n.releases, Seeds: n.keys, Operator: gateway.AuditedOperator, Shards: n.auditedShards, Now: n.clock.NowOrZero,
 		WithholdSeeds: n.fence.IsSidelined, ShardOf: n.shardOf, Tree: n.tree, Keys: n.trust, Jackpots: n.pots.Accounts,
 	}
 	n.cluster.Load = n.monitor.Load
@@ -39,7 +39,7 @@ func (n *Node) startPublic() error {
 		Studio: studio, Telemetry: n.tel, OpenModule: n.games.OpenModule, Rules: n.games.Rules(n.opts.Games).In,
 		Node: n.cfg.Node, Router: n.router, Relay: n.relay, Keys: n.keys, Trust: n.trust, Upgrade: members.UpgradeService{Versions: n.hold, Roster: n.roster, RestrictEdges: n.trust.RestrictEdges, SwitchDraws: n.draws.Switch, Log: n.log},
 		Games: n.games.List, Replica: n.readableReplica, Audit: auditor, ProveRound: auditor.ProveToPlayer, Cluster: n.cluster,
-		RatePerSecond: n.cfg.Limits.RatePerSecond, Burst: n.cfg.Limits.Burst, Now: n.now, Rand: n.opts.Rand,
+		RatePerSecond: n.cfg.Limits.RatePerSecond, Burst: n.cfg.Limits.Burst, Now: n.clock.Now, HostNow: n.now, Rand: n.opts.Rand,
 		PinnedGame: n.games.Pinned, Revision: n.games.Revision, Access: n.trust, Policy: n.keys.Policy, ClusterID: n.cfg.Cluster,
 		Metrics: n.tel.Metrics, Logger: n.log,
 		Traffic: n.trafficLimits(n.cfg.Traffic), Limited: n.tel.Metrics.Limited, Pots: n.pots,

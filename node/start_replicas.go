@@ -72,7 +72,7 @@ func (n *Node) openReplicas(freeSlots []int) (follow func(), err error) {
 
 func (n *Node) housekeeper() *repair.Housekeeper {
 	return &repair.Housekeeper{
-		Settings: n.cfg.Storage, HasSpace: n.disk.AllowsPack, Report: n.tel.Metrics.ArchiveFailing, Now: n.now, Log: n.log,
+		Settings: n.cfg.Storage, HasSpace: n.disk.AllowsPack, Report: n.tel.Metrics.ArchiveFailing, Now: n.clock.NowOrZero, Log: n.log,
 		Journals: func() (journals []repair.Journal) {
 			for _, r := range n.replicas.All() {
 				journals = append(journals, journalOf(r))

@@ -23,7 +23,7 @@ type historyService struct {
 func (n *Node) startRetention() *retention.Service {
 	s := retention.New(retention.Config{
 		Node: n.cfg.Node, Record: n.trust, Mesh: n.rpc, Leads: n.registry.Leads, Sidelined: n.fence.IsSidelined, ByToken: n.approvals().ByToken,
-		Shards: n.shardIDs, ShardOf: n.shardOf, Voters: n.history.Voters, Up: n.history.Up, Backup: n.backupWriter, Now: n.now, Log: n.log,
+		Shards: n.shardIDs, ShardOf: n.shardOf, Voters: n.history.Voters, Up: n.history.Up, Backup: n.backupWriter, Now: n.clock.Now, Log: n.log,
 		Report: n.tel.Metrics.PruningFailing,
 	})
 	n.retention.Store(s)

@@ -26,7 +26,7 @@ func (n *Node) startStaff(cfg *gateway.Config) {
 	}
 	// An edge relays administrative calls to a voter, which logs them.
 	if slices.Contains(n.cfg.Roles, config.RoleVoter) {
-		recorder := &staff.Recorder{Dir: filepath.Join(n.cfg.Data, datadir.AuditDir), Registry: n.registry, Now: n.now, Log: n.log}
+		recorder := &staff.Recorder{Dir: filepath.Join(n.cfg.Data, datadir.AuditDir), Registry: n.registry, Now: n.clock.Now, Log: n.log}
 		cfg.AuditLog = recorder
 		n.runUntilClose("audit events", recorder.Run)
 		n.runUntilClose("approval policy", n.approvals().Run)

@@ -12,7 +12,7 @@ import (
 
 func (n *Node) startSecrets() (err error) {
 	n.onClose("log of unwrapped keys", identity.LogUnwraps(&n.cfg, n.log))
-	n.keys, err = keystore.OpenForService(&n.cfg, n.now, n.opts.Rand)
+	n.keys, err = keystore.OpenForService(&n.cfg, n.clock.Now, n.opts.Rand)
 	return err
 }
 
@@ -40,7 +40,7 @@ func (n *Node) newTrust() *trust.Service {
 	return &trust.Service{
 		Store: n.keys, Registry: n.registry, Members: members.AllGroups{Service: n.cluster}, Mesh: n.rpc, Apply: n.certificates.Apply, Fatal: n.fatal, Rand: n.opts.Rand, Logger: n.log,
 		Trusts: n.policy.Trusts, RaftVoters: n.roster.RaftVoters,
-		Follows: n.roster.FollowsRegistry, Dialer: n.readmissionDialer(),
+		Follows: n.roster.FollowsRegistry, Dialer: n.readmissionDialer(), AwaitTime: n.clock.Await,
 	}
 }
 

@@ -77,6 +77,8 @@ type ClusterConfig struct {
 	// backedUp adds a backup. restoreFrom, if set, is the backup that the cluster starts from.
 	backedUp    bool
 	restoreFrom *backupDir
+	// clockFaults adds a backup that a wrong clock could harm.
+	clockFaults bool
 }
 
 func (cfg *ClusterConfig) setDefaults() {

@@ -62,6 +62,8 @@ func (c *Cluster) Inject(ctx context.Context, f Fault) (Injected, error) {
 	switch f.Kind {
 	case KillAtWin:
 		err = c.killAtWin(ctx, f, &done)
+	case Skew, Drift:
+		err = c.keepsBackup(ctx, func() error { return c.apply(ctx, f, target) })
 	case UnevenRestore:
 		err = c.cutBackup(ctx, f, &done)
 	default:

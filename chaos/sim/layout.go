@@ -27,7 +27,7 @@ const (
 // layout writes the nodes' configuration, keys and certificates.
 func (c *Cluster) layout(ctx context.Context) (err error) {
 	var backup config.Backup
-	if c.cfg.backedUp {
+	if c.cfg.backedUp || c.cfg.clockFaults {
 		c.backup = &backupDir{path: filepath.Join(c.cfg.Dir, "backup")}
 		if c.backup.key, err = age.GenerateX25519Identity(); err != nil {
 			return err
@@ -36,6 +36,9 @@ func (c *Cluster) layout(ctx context.Context) (err error) {
 			return err
 		}
 		backup = config.Backup{Target: config.Target{URL: c.backup.path}, Recipients: []string{c.backup.key.Recipient().String()}, IntervalSeconds: 1}
+		if !c.cfg.backedUp {
+			backup.IntervalSeconds, backup.RetentionHours = 0, shortRetention.Hours()
+		}
 	}
 	p := provision.Plan{Cluster: clusterName, Shards: c.cfg.Shards, Apart: true}
 	for _, m := range c.members {

@@ -180,6 +180,7 @@ func (cfg *Config) setDefaults() {
 		cfg.quiet = cfg.Duration
 		cfg.Faults = Plan(cfg.Seed, cfg.Duration, cfg.Cluster.Shards, cfg.Rest, cfg.Cluster.Heartbeat)
 	}
+	cfg.Cluster.clockFaults = has(Skew) || has(Drift)
 }
 
 // pulse calls cfg.Pulse every second until stop is called.

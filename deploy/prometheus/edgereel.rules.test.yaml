@@ -298,6 +298,17 @@ tests:
         expr: 'ALERTS{alertname="EdgereelClockOff"}'
         exp_samples: [{labels: 'ALERTS{alertname="EdgereelClockOff", alertstate="firing", cluster="prod", node="c", severity="ticket"}', value: 1}]
 
+  - name: the two remaining voters drift apart
+    interval: 30s
+    input_series:
+      - {series: 'edgereel_clock_skew_seconds{cluster="prod", node="a"}', values: '1+0x20 3+0x20'}
+      - {series: 'edgereel_clock_skew_seconds{cluster="prod", node="b"}', values: '1+0x20 3+0x20'}
+    promql_expr_test:
+      - {eval_time: 10m, expr: 'ALERTS{alertname="EdgereelClocksDisagree"}'}
+      - eval_time: 15m
+        expr: 'ALERTS{alertname="EdgereelClocksDisagree"}'
+        exp_samples: [{labels: 'ALERTS{alertname="EdgereelClocksDisagree", alertstate="firing", cluster="prod", severity="page"}', value: 1}]
+
   - name: certificates end in thirty days, in twenty and in one
     interval: 30s
     input_series:

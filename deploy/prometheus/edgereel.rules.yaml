@@ -224,6 +224,15 @@ groups:
           summary: "Node {{ $labels.node }} has started {{ $value }} times within an hour."
           action: "Read the last log line before each restart to see why the node exited."
 
+      - alert: EdgereelClocksDisagree
+        # The nodes measure this themselves, so it also works with a region down or a Prometheus per region.
+        expr: max by (cluster) (edgereel_clock_skew_seconds) > 2
+        for: 2m
+        labels: {severity: page}
+        annotations:
+          summary: "Two clocks in {{ $labels.cluster }} are {{ $value | humanizeDuration }} apart. Play stops if no quorum of voters is within 10 s."
+          action: "Run `edgereel doctor` to find the wrong clock, and fix time synchronisation on its host."
+
       - alert: EdgereelClockOff
         # Clocks are compared with the cluster's median, so Prometheus's own clock does not
         # matter. Only a region with too few nodes for a median relies on it.
@@ -238,7 +247,7 @@ groups:
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: "The clock of {{ $labels.node }} is off by {{ $value | humanizeDuration }}. At 2 s, the node stops leading shards."
+          summary: "The clock of {{ $labels.node }} is off by {{ $value | humanizeDuration }}. At 10 s, the node stops leading shards."
           action: "Fix time synchronisation on the host. If most clocks jumped and are correct again, run `edgereel cluster confirm-clocks --reason TEXT`."
 
       - alert: EdgereelCertificateEnds

@@ -194,11 +194,11 @@ func TestChain_ReportsAHoleBeyondAFormerHead(t *testing.T) {
 func TestPrune_KeepsAnIntactSnapshot(t *testing.T) {
 	f := newFixture(t)
 	f.remove(f.putSnapshot(25).Object.Name)
-	must(t, f.Prune(t.Context(), 0, 100))
+	must(t, f.Prune(t.Context(), 0, 100, Latest))
 	f.wantReplay(15, 20, nil)
 	newest := f.putSnapshot(35)
 	must(t, f.PutHead(t.Context(), 0, Head{Position: positionAt(40), Snapshot: &newest}))
-	must(t, f.Prune(t.Context(), 0, 100))
+	must(t, f.Prune(t.Context(), 0, 100, Latest))
 	f.wantReplay(15, 0, ErrNoBackup)
 	f.wantReplay(Latest, 40, nil)
 }
@@ -265,4 +265,33 @@ func TestOpen_IgnoresAnUnfinishedSeries(t *testing.T) {
 	f := newFixture(t)
 	f.replace("prod/"+f.Signer()+"-0000000000000000/keys/0-0.abc.zst.age", []byte("age"))
 	f.wantReplay(Latest, 40, nil)
+}
+
+func TestPrune_MisdatedSnapshots(t *testing.T) {
+	const dayMS = 24 * 60 * 60 * 1000
+	// Each snapshot has the day of its ledger and of its uploader. Today is 100, and 93 must stay restorable.
+	for name, test := range map[string]struct {
+		days [][2]int64
+		kept int
+	}{
+		"right dates":              {[][2]int64{{90, 90}, {92, 92}, {94, 94}}, 2},
+		"a fast uploader":          {[][2]int64{{90, 90}, {91, 96}, {92, 92}, {94, 94}}, 2},
+		"a slow uploader":          {[][2]int64{{92, 92}, {94, 64}, {95, 95}}, 3},
+		"both dates in the future": {[][2]int64{{90, 90}, {121, 121}, {92, 92}, {94, 94}}, 2},
+		"both dates in the past":   {[][2]int64{{92, 92}, {64, 64}, {95, 95}}, 3},
+	} {
+		f, kept := newFixture(t), 0
+		for i, day := range test.days {
+			at := Position{Index: uint64(i + 1), ToMS: day[0] * dayMS, RestorePointMS: day[1] * dayMS}
+			_, err := f.Put(t.Context(), Manifest{Kind: KindSnapshot, Group: 9, Position: at}, func(io.Writer) error { return nil })
+			must(t, err)
+		}
+		must(t, f.Prune(t.Context(), 9, 93*dayMS, 100*dayMS))
+		for range f.Manifests(t.Context(), KindSnapshot, 9) {
+			kept++
+		}
+		if kept != test.kept {
+			t.Errorf("%s: %d snapshots remain, want %d", name, kept, test.kept)
+		}
+	}
 }

@@ -38,7 +38,7 @@ func TestChain_FollowsEntriesOutOfADeletedBatch(t *testing.T) {
 	f.read.Store = changing{f.Store, f.batchDirectory(), func() {
 		f.putEntries(41, 60)
 		must(t, f.PutHeads(ctx, Heads{0: {Serial: 2, Position: positionAt(60), Snapshot: &f.snapshot}}))
-		must(t, f.PruneBatches(ctx, 60))
+		must(t, f.PruneBatches(ctx, 60, Latest))
 	}}
 	f.wantReplay(Latest, 60, nil)
 }

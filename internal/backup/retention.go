@@ -3,18 +3,44 @@ package backup
 import (
 	"context"
 	"errors"
+	"fmt"
+	"path"
+	"strings"
+	"time"
 )
+
+// MaxLedgerLagMS is the most by which the time of a working shard trails the voters' clocks. On an
+// idle shard, it advances only once a minute.
+const MaxLedgerLagMS = int64(5 * time.Minute / time.Millisecond)
+
+// takenMS returns the date in a snapshot's name. If the uploader's clock contradicts the ledger's
+// time, the latter counts, because a restore goes by that.
+func takenMS(snapshot string) int64 {
+	numbers := numbersIn(snapshot)
+	ledgerMS, clockMS := int64(numbers[1]), int64(numbers[2])
+	if ledgerMS != 0 && max(clockMS-ledgerMS, ledgerMS-clockMS) > MaxLedgerLagMS {
+		return ledgerMS
+	}
+	return clockMS
+}
 
 // Prune deletes the snapshots and entries of a group that no restore to cutoffMS or
 // later needs. It keeps the newest intact snapshot from before that time and everything
 // after it. An interrupted call leaves a valid backup.
-func (s Series) Prune(ctx context.Context, group uint32, cutoffMS int64) error {
+//
+// A snapshot is misdated if it is later than horizonMS, or earlier than its predecessor. It then
+// neither delays nor causes a deletion.
+func (s Series) Prune(ctx context.Context, group uint32, cutoffMS, horizonMS int64) error {
 	var expired []string
 	for name, err := range s.names(ctx, KindSnapshot, group, 0) {
 		if err != nil {
 			return err
 		}
-		if takenMS := numbersIn(name)[2]; int64(takenMS) > cutoffMS {
+		atMS := takenMS(name)
+		if atMS > horizonMS || len(expired) > 0 && atMS < takenMS(expired[len(expired)-1]) {
+			continue
+		}
+		if atMS > cutoffMS {
 			break
 		}
 		expired = append(expired, name)
@@ -32,6 +58,30 @@ func (s Series) Prune(ctx context.Context, group uint32, cutoffMS int64) error {
 			return err
 		}
 		return s.deleteWhile(ctx, s.directory(KindEntries, group), func(name string) bool { return numbersIn(name)[0] <= base.Index })
+	}
+	return nil
+}
+
+// PruneFutureCopies deletes the snapshots that have the same state as a head's, and a date after
+// horizonMS. Their names sort last, so a restore would prefer them and report their date.
+func (s Series) PruneFutureCopies(ctx context.Context, current Manifest, horizonMS int64) error {
+	if current.RestorePointMS > horizonMS {
+		return nil
+	}
+	for o, err := range s.Store.List(ctx, fmt.Sprintf("%s%020d-", s.directory(KindSnapshot, current.Group), current.Index), "") {
+		if err == nil && int64(numbersIn(o.Name)[2]) > horizonMS {
+			if _, err = s.Stored(ctx, current.Name); err == nil {
+				// The manifest goes first, so that an interruption leaves a valid backup.
+				stem, _, _ := strings.Cut(path.Base(o.Name), ".")
+				err = s.Store.Delete(ctx, path.Join(path.Dir(o.Name), stem+manifestSuffix))
+			}
+			if err == nil {
+				err = s.Store.Delete(ctx, o.Name)
+			}
+		}
+		if err != nil {
+			return err
+		}
 	}
 	return nil
 }
@@ -68,17 +118,18 @@ func (s Series) PruneShared(ctx context.Context, groups []uint32, cutoffMS int64
 	return s.deleteWhile(ctx, s.directory(KindKeys, Registry), func(name string) bool { return numbersIn(name)[0] < oldest.Seq })
 }
 
-// PruneBatches deletes the batches from before cutoffMS that no head needs.
-func (s Series) PruneBatches(ctx context.Context, cutoffMS int64) error {
+// PruneBatches deletes the batches that no head needs, if they are dated before cutoffMS or after horizonMS.
+func (s Series) PruneBatches(ctx context.Context, cutoffMS, horizonMS int64) error {
 	heads, err := s.newestHeads(ctx)
 	if err != nil {
 		return err
 	}
 	for o, err := range s.Store.List(ctx, s.batchDirectory(), "") {
-		atMS, needed := int64(numbersIn(o.Name)[0]), false
-		if err != nil || atMS >= cutoffMS {
+		if err != nil {
 			return err
 		}
+		atMS := int64(numbersIn(o.Name)[0])
+		needed := cutoffMS <= atMS && atMS <= horizonMS
 		for _, h := range heads {
 			needed = needed || h.Batched.OldestMS <= atMS && atMS <= h.Batched.NewestMS
 		}

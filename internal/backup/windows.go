@@ -24,7 +24,10 @@ func (s Series) Windows(ctx context.Context, group uint32, head Head) (windows [
 	since, toMS := head.Since, head.RestorePointMS
 	for {
 		if i := slices.IndexFunc(snapshots, func(name string) bool { return numbersIn(name)[0] >= since }); i >= 0 {
-			fromMS := int64(numbersIn(snapshots[i])[2])
+			fromMS := takenMS(snapshots[i])
+			if j := slices.IndexFunc(snapshots[i:], func(name string) bool { return takenMS(name) <= toMS }); j > 0 {
+				fromMS = takenMS(snapshots[i+j]) // those before it have a future date
+			}
 			windows, snapshots = append(windows, Window{fromMS, max(fromMS, toMS)}), snapshots[:i]
 		}
 		if len(snapshots) == 0 {

@@ -142,10 +142,11 @@ type Config struct {
 	AllowedOrigins []string
 	RatePerSecond  float64
 	Burst          int
-	Now            func() time.Time
-	Rand           io.Reader
-	Metrics        Metrics
-	Logger         *slog.Logger
+	// Now dates and expires tokens. HostNow measures rates and waiting times, and defaults to Now.
+	Now, HostNow func() time.Time
+	Rand         io.Reader
+	Metrics      Metrics
+	Logger       *slog.Logger
 	// Traffic holds further limits. Limited, if set, is called with the name of the limit
 	// that has refused a call or a connection.
 	Traffic config.Traffic

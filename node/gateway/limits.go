@@ -34,8 +34,11 @@ type limitSettings struct {
 }
 
 func (g *Gateway) startLimits() {
-	g.limits.rates = traffic.NewLimiter(g.cfg.Now, g.cfg.Logger)
-	g.limits.lists = traffic.NewGate(g.cfg.Now)
+	if g.cfg.HostNow == nil {
+		g.cfg.HostNow = g.cfg.Now
+	}
+	g.limits.rates = traffic.NewLimiter(g.cfg.HostNow, g.cfg.Logger)
+	g.limits.lists = traffic.NewGate(g.cfg.HostNow)
 	reached := func(limit connlimit.Error) { g.countLimit(traffic.Limit(limit)) }
 	g.limits.http, g.limits.streams = connlimit.New(connlimit.HTTP, reached), connlimit.New(connlimit.Streams, reached)
 	g.SetLimits(g.cfg.RatePerSecond, g.cfg.Burst, g.cfg.Traffic)

@@ -54,7 +54,7 @@ func (g *Gateway) callShard(ctx context.Context, shard router.Shard, call leader
 func (g *Gateway) gateOf(shard uint32) *traffic.Gate {
 	gate, ok := g.limits.gates.Load(shard)
 	if !ok {
-		gate, _ = g.limits.gates.LoadOrStore(shard, traffic.NewGate(g.cfg.Now))
+		gate, _ = g.limits.gates.LoadOrStore(shard, traffic.NewGate(g.cfg.HostNow))
 	}
 	return gate.(*traffic.Gate)
 }

@@ -142,7 +142,7 @@ func (s *Service) openRound(ctx context.Context, p *spin, casino CasinoWallet, b
 	if err != nil {
 		return s.refuseBet(ctx, p, err)
 	}
-	transaction := pam.Transaction{ItemID: wallet.ItemID{Bet: bet, Kind: wallet.ItemBet}, Game: p.evaluation.Game, GrantID: p.step.GrantID, Time: s.cfg.Now()}
+	transaction := pam.Transaction{ItemID: wallet.ItemID{Bet: bet, Kind: wallet.ItemBet}, Game: p.evaluation.Game, GrantID: p.step.GrantID, Time: s.cfg.ClusterNow()}
 	if mutantEarlyBet {
 		transaction.AmountMinor = p.evaluation.CostMinor
 		_, _ = casino.Book(ctx, player, transaction)

@@ -104,6 +104,8 @@ type Config struct {
 	// Freeze returns an immutable view of all wallets. If nil, ListOpenRounds is not
 	// supported.
 	Freeze func() *wallet.Frozen
+	// ClusterNow dates the bets that are sent to a casino. It defaults to Now.
+	ClusterNow func() time.Time
 	// ConfirmClocks makes the shard accept the voters' clocks. If nil, that call is
 	// not supported.
 	ConfirmClocks func(ctx context.Context, reason string) (wallet.Result, error)
@@ -177,6 +179,9 @@ type Service struct {
 func New(cfg Config) *Service {
 	if cfg.ModuleWait <= 0 {
 		cfg.ModuleWait = defaultModuleWait
+	}
+	if cfg.ClusterNow == nil {
+		cfg.ClusterNow = cfg.Now
 	}
 	s := &Service{cfg: cfg, started: cfg.Now(), cycles: cycles{until: map[wallet.ID]time.Time{}}, searching: make(chan struct{}, 1)}
 	s.players = playerIndexes{lock: make(chan struct{}, 1), byOperator: map[string]*playerIndex{}}

@@ -76,6 +76,8 @@ type Config struct {
 	Mesh    Caller
 	// Now is the wall clock that the leader stamps operations with.
 	Now func() time.Time
+	// AwaitTime waits until Now is reliable. It may be nil.
+	AwaitTime func(context.Context) error
 	// Members returns the current voters, and LedgerVersion returns the highest ledger
 	// version that a voter supports. They are used to activate new rules once all
 	// voters support them. If either is nil, this node never activates new rules.
@@ -333,6 +335,11 @@ func (s *Service) ask(ctx context.Context, node string, op *Op) (Result, string,
 func (s *Service) lead(ctx context.Context, op *Op) (Result, string, error) {
 	if s.cfg.Group == nil {
 		return Result{}, "", &consensus.Error{Effect: wallet.NotAppliedRetryable, Code: consensus.CodeNotLeader, Err: errors.New("this node has no vote in the registry")}
+	}
+	if s.cfg.AwaitTime != nil && s.Leads() {
+		if err := s.cfg.AwaitTime(ctx); err != nil {
+			return Result{}, "", &consensus.Error{Effect: wallet.NotAppliedRetryable, Code: consensus.CodeUnavailable, Err: err}
+		}
 	}
 	stamped := *op
 	stamped.AtMS, stamped.Version, stamped.Person = s.cfg.Now().UnixMilli(), s.rulesVersion(ctx, op.rulesNeeded()), person.Tidy(op.Person)

@@ -36,6 +36,7 @@ type Metrics struct {
 	archive                  archiveMetrics
 	tree                     treeMetrics
 	pruning                  pruningMetrics
+	clockSkew                *prometheus.GaugeVec
 	missing, lost            *prometheus.GaugeVec
 	journal, stateBudget     *prometheus.GaugeVec
 	canaryRounds             *prometheus.GaugeVec
@@ -111,9 +112,10 @@ func newMetrics(registry prometheus.Registerer, cfg Config) (*Metrics, error) {
 	clock := prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Namespace: namespace, Name: "clock_seconds", Help: "This node's clock at scrape time, in Unix seconds.",
 	}, m.clockSeconds)
+	m.clockSkew = gauge("clock_skew_seconds", "The largest difference between this host's clock and that of a responding voter of the registry.")
 	build := gauge("build_info", "Constant 1, labelled with the node's build and identity.", "build", "cluster", "node", "region")
 	all := append(runtimeCollectors(), m.rounds, m.steps, m.incidents, m.stakes, m.wins, m.freeStakes, m.freeWins, m.refusals, m.limited, m.leaderChanges,
-		m.evaluate, m.commit, m.batch, fsync, m.leads, m.sequence, m.voters, m.lag, m.queue, m.members, m.differs, m.still, m.modules, damaged, segments, free, m.journal, m.stateBudget, m.missing, m.lost, trust, clock, build,
+		m.evaluate, m.commit, m.batch, fsync, m.leads, m.sequence, m.voters, m.lag, m.queue, m.members, m.differs, m.still, m.modules, damaged, segments, free, m.journal, m.stateBudget, m.missing, m.lost, trust, clock, m.clockSkew, build,
 		m.canaryRounds, m.canaryReturn, m.canaryRollbacks, m.liveAlarms, m.keyProviders, m.authorityEnd, m.browserEnd, m.browserLife, m.tokenEnds, m.addressFailures, calls)
 	all = append(all, m.alarms.create()...)
 	all = append(all, m.jackpots.create()...)
@@ -343,6 +345,9 @@ func (m *Metrics) Journal(shard uint32, bytes int64) {
 // UseClock makes the clock_seconds metric report the node's injected clock instead of
 // the system clock.
 func (m *Metrics) UseClock(now func() time.Time) { m.now.Store(&now) }
+
+// ClockSkew sets the largest difference between this host's clock and a voter's.
+func (m *Metrics) ClockSkew(skew time.Duration) { m.clockSkew.WithLabelValues().Set(skew.Seconds()) }
 
 func (m *Metrics) clockSeconds() float64 {
 	now := time.Now

@@ -127,7 +127,7 @@ func (s *Store) View() *View { return s.view.Load() }
 // Config returns the node's configuration.
 func (s *Store) Config() *config.Config { return s.cfg }
 
-// Now returns the time on the node's clock.
+// Now returns the time by which keys and tokens expire. On a running node, that is cluster time.
 func (s *Store) Now() time.Time { return s.now() }
 
 // SavedSeq returns the sequence number of the record on disk.

@@ -59,6 +59,8 @@ type progress struct {
 	// prunedSeq is the boundary that the backup is known to follow. It is forgotten hourly and on
 	// request, because roots can vanish and a lagging voter can upload a segment again.
 	prunedSeq uint64
+	// misdated is true from the discovery of a snapshot with a future date until it has been replaced.
+	misdated bool
 
 	historyAfter, snapshotAfter, pruneAfter time.Time
 	historyErr, snapshotErr, pruneErr       error
@@ -85,12 +87,12 @@ func (b *background) stop() {
 }
 
 // applyTo adds the results of the tasks to a head.
-func (b *background) applyTo(head *backup.Head, r request) {
+func (b *background) applyTo(head *backup.Head, r request, horizonMS int64) {
 	if head.StartedMS != b.startedMS {
 		return
 	}
 	p := &b.done
-	if s := p.snapshot; s != nil && s.Index >= head.Since && (head.Snapshot == nil || s.Name > head.Snapshot.Name) {
+	if s := p.snapshot; s != nil && s.Index >= head.Since && supersedes(s, head.Snapshot, horizonMS) {
 		head.Snapshot, head.EarlierPointMS, head.ReplayBytes, head.ReplayObjects = s, 0, 0, 0
 	}
 	if head.Snapshot != nil && head.Snapshot.Name == p.repair.broken {
@@ -113,13 +115,14 @@ func (b *background) applyTo(head *backup.Head, r request) {
 	}
 }
 
-func (g *group) startTask(ctx context.Context, r request, snapshots chan struct{}) {
+func (g *group) startTask(ctx context.Context, r request, ledgerMS int64, snapshots chan struct{}) {
 	b := &g.background
 	if b.result != nil || b.startedMS != g.head.StartedMS {
 		return
 	}
 	t := &task{Config: g.Config, progress: b.done, id: g.id, head: g.head, requestMS: r.atMS, modules: &g.modules, replacing: &b.replacing, snapshots: snapshots}
-	b.applyTo(&t.head, r)
+	t.ledgerMS, t.published = ledgerMS, g.head.Snapshot
+	b.applyTo(&t.head, r, g.horizonMS())
 	if g.elapsed(b.checked, g.checkEvery()) || r.atMS > max(t.repair.requestMS, t.head.CheckedMS) {
 		b.checked = time.Now()
 		if r.atMS > t.repair.requestMS {
@@ -146,6 +149,9 @@ type task struct {
 	source    Source
 	head      backup.Head
 	requestMS int64
+	// ledgerMS is the result of ledgerTimeMS, and published is the snapshot that the stored head names.
+	ledgerMS  int64
+	published *backup.Manifest
 
 	modules   *sync.Map
 	replacing *atomic.Bool
@@ -175,7 +181,7 @@ func (t *task) run(ctx context.Context, source Source) error {
 		t.pruneErr, t.prunedSeq = t.prune(ctx), 0
 	}
 	t.failing, t.err, t.reported = "", nil, true
-	t.note("retention", t.pruneErr)
+	t.note("retention", cmp.Or(t.pruneErr, t.pruneMisdated(ctx)))
 	t.note("repair", repairErr)
 	t.note("history", t.historyErr)
 	t.note(stepSnapshot, t.snapshotErr)
@@ -200,7 +206,7 @@ func whileHistoryTime(ctx context.Context) (more func() bool) {
 
 func (t *task) snapshotDue() bool {
 	last := t.head.Snapshot
-	return last == nil || last.RestorePointMS < t.requestMS || t.head.ReplayObjects >= replayObjects ||
+	return last == nil || t.isFuture(last.RestorePointMS) || last.RestorePointMS < t.requestMS || t.head.ReplayObjects >= replayObjects ||
 		t.head.ReplayBytes >= max(replayBytes, last.Object.PlainBytes) || t.Now().UnixMilli()-last.RestorePointMS >= snapshotEvery.Milliseconds()
 }
 
@@ -247,15 +253,17 @@ func Expiry(retention time.Duration) time.Duration { return snapshotEvery + rete
 func (t *task) prune(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, pruneTime)
 	defer cancel()
-	cutoffMS := t.Now().Add(-t.Retention).UnixMilli()
-	err := t.Writer.Prune(ctx, t.id, min(cutoffMS, t.head.Snapshot.RestorePointMS))
+	nowMS := t.Now().UnixMilli()
+	unconfirmedMS := max(nowMS-backup.MaxLedgerLagMS-t.ledgerMS, 0)
+	cutoffMS := nowMS - unconfirmedMS - t.Retention.Milliseconds()
+	err := t.Writer.Prune(ctx, t.id, min(cutoffMS, t.head.Snapshot.RestorePointMS), t.horizonMS())
 	if err == nil && t.id == backup.Registry {
 		err = t.Writer.PruneShared(ctx, t.Groups(), cutoffMS)
 	}
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		return nil // the next task continues
 	}
-	if t.pruneAfter = time.Now().Add(min(pruneEvery, t.Retention)); err != nil {
+	if t.pruneAfter = time.Now().Add(min(pruneEvery, t.Retention)); err != nil || unconfirmedMS > 0 {
 		t.pruneAfter = time.Now().Add(t.keysEvery())
 	}
 	return err

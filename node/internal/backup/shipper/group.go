@@ -94,6 +94,7 @@ func (g *group) look(ctx context.Context) {
 		return
 	}
 	g.background.collect()
+	g.forgetFutureRequests()
 	_ = g.replica.use(ctx, func(_ context.Context, source Source) error { // the next look notices a withdrawal
 		// One region's voters hold every group, so this order needs few uploading nodes.
 		g.voters = slices.SortedFunc(slices.Values(source.Voters()), func(a, b string) int {
@@ -143,6 +144,7 @@ func (g *group) setHead(h backup.Head) {
 		g.scanned = 0
 	}
 	g.head, g.shared = h, g.shared || h.Serial > 0
+	g.forgetFutureRequests()
 	g.work = slices.DeleteFunc(g.work, func(w work) bool { return w.index <= h.Index })
 }
 
@@ -192,7 +194,7 @@ func (g *group) requested(r request) bool {
 // hasNews reports whether a background task has a result that someone may be waiting for.
 func (g *group) hasNews(r request) bool {
 	next := g.head
-	g.background.applyTo(&next, r)
+	g.background.applyTo(&next, r, g.horizonMS())
 	return snapshotMS(next) != snapshotMS(g.head) || next.HistoryComplete != g.head.HistoryComplete || next.Failing != g.head.Failing
 }
 
@@ -219,7 +221,7 @@ func (g *group) publish(r request, nodeErr error) {
 	}
 	shown := g.head
 	// The uploading node may have taken a snapshot before it saw the request.
-	shown.HistoryComplete = shown.HistoryComplete && !g.requested(r)
+	shown.HistoryComplete = shown.HistoryComplete && !g.requested(r) && !g.isFuture(snapshotMS(shown))
 	g.status.Store(&status{shown, err})
 	g.Metrics.BackupGroup(g.id, g.head.RestorableMS(), snapshotMS(g.head), g.head.HistoryComplete, g.head.Node == g.Node, err != nil)
 }

@@ -66,6 +66,9 @@ type cluster struct {
 	blobDelay                atomic.Int64
 	// suspected is the index of the last end that a node did not continue.
 	suspected atomic.Uint64
+	// ahead is the error of cluster time. timeUnknown keeps starting nodes from learning that time.
+	ahead       atomic.Int64
+	timeUnknown atomic.Bool
 	// writes includes listings.
 	writes, reads atomic.Int64
 }
@@ -146,7 +149,7 @@ func (c *cluster) start(name string, dir objectstore.Dir) {
 	})
 	must(c.t, err)
 	v.service = Service{Voter: true, Shipper: New(Config{
-		Node: name, Writer: w, Retention: c.retention, Groups: c.groups, Keys: c, Metrics: c, Now: time.Now, Log: slog.New(slog.DiscardHandler),
+		Node: name, Writer: w, Retention: c.retention, Groups: c.groups, Keys: c, Metrics: c, Now: c.now, AwaitTime: c.awaitTime, Log: slog.New(slog.DiscardHandler),
 		VotersOf: func(id uint32) []string { return c.placed[id] }, RegionOf: func(node string) string { return node[:1] },
 		Activated: func() bool { return !c.held.Load() }, Interval: testInterval,
 		Suspect: func(_ context.Context, end backup.End) error { c.suspected.Store(end.Index); return nil },
@@ -385,7 +388,7 @@ func (v source) Checkpoint(ctx context.Context) (backup.Position, error) {
 	}
 	var l raft.Log
 	err := v.Entry(v.Applied(), &l)
-	return backup.Position{Index: l.Index, Seq: v.c.registrySeq.Load(), ToMS: l.AppendedAt.UnixMilli(), RestorePointMS: time.Now().UnixMilli()}, err
+	return backup.Position{Index: l.Index, Seq: v.c.registrySeq.Load(), ToMS: l.AppendedAt.UnixMilli(), RestorePointMS: v.c.now().UnixMilli()}, err
 }
 
 func (v source) Snapshot(ctx context.Context, upload func(backup.Manifest, func(io.Writer) error) error) error {

@@ -42,8 +42,12 @@ func (r *replica) enter() bool {
 // Offer lets Run upload from a local replica until ctx is done. When it returns, the
 // source is no longer in use.
 func (s *Shipper) Offer(ctx context.Context, group uint32, source Source) {
+	if s.cfg.AwaitTime(ctx) != nil {
+		return
+	}
 	r, g := &replica{source: source, withdrawn: ctx}, s.group(group)
 	g.offered.Store(r)
+	s.asked.Store(true) // another node may have taken over during the wait
 	<-ctx.Done()
 	r.mu.Lock()
 	g.offered.CompareAndSwap(r, nil)

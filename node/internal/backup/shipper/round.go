@@ -101,7 +101,7 @@ func (up *update) awaitCheckpoint(ctx context.Context) error {
 		return c.err
 	case <-time.After(checkpointWait):
 	}
-	if earlier == nil || earlier.err == nil && earlier.at.RestorePointMS < up.head.RestorePointMS {
+	if earlier == nil || earlier.err == nil && earlier.at.RestorePointMS < up.head.RestorePointMS && !up.isFuture(up.head.RestorePointMS) {
 		return errSlowCheckpoint
 	}
 	up.at = earlier.at

@@ -60,6 +60,11 @@ func (s Service) BackUpNow(ctx context.Context, _ *edgereelv1.BackUpNowRequest) 
 		return nil, api.Refuse("not_here", "this node has no backup target; set backup.target in each voter's node.yaml")
 	}
 	cfg := &s.Shipper.cfg
+	limited, cancel := context.WithTimeout(ctx, grace)
+	defer cancel()
+	if err := cfg.AwaitTime(limited); err != nil {
+		return nil, api.Refuse("unavailable", "%s cannot date the request: %v", cfg.Node, err)
+	}
 	// Round up, so that a snapshot from earlier in this millisecond does not count.
 	atMS := cfg.Now().UnixMilli() + 1
 	if err := cfg.Writer.RequestSnapshots(ctx, atMS); err != nil {

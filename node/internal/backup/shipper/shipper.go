@@ -90,15 +90,17 @@ type Config struct {
 	// Interval is the time between two uploads while there is work.
 	Interval time.Duration
 	Metrics  Metrics
-	Now      func() time.Time
-	Log      *slog.Logger
+	// Now is cluster time. The shipper dates and deletes nothing until AwaitTime has returned nil.
+	Now       func() time.Time
+	AwaitTime func(context.Context) error
+	Log       *slog.Logger
 }
 
 // Shipper runs one node's part of the backup. It is safe for concurrent use.
 type Shipper struct {
 	cfg    Config
 	drills atomic.Pointer[drills]
-	// asked and drillsAsked are set when someone asks for the status.
+	// asked and drillsAsked cause a new read of the target, as when someone asks for the status.
 	asked, drillsAsked atomic.Bool
 	// snapshots has an element for each snapshot that is being uploaded.
 	snapshots chan struct{}
@@ -149,12 +151,13 @@ func (s *Shipper) Run(ctx context.Context) {
 // pruneBatches runs on every uploading node, because batches belong to no group.
 func (s *Shipper) pruneBatches(ctx context.Context) {
 	uploads := func(id uint32) bool { return s.group(id).status.Load().head.Node == s.cfg.Node }
-	for wait.For(ctx, s.cfg.pruneEvery()) {
+	for s.cfg.AwaitTime(ctx) == nil && wait.For(ctx, s.cfg.pruneEvery()) {
 		if !slices.ContainsFunc(s.cfg.Groups(), uploads) {
 			continue
 		}
-		cutoff := s.cfg.Now().Add(-min(batchesKept, s.cfg.Retention))
-		if err := s.cfg.Writer.PruneBatches(ctx, cutoff.UnixMilli()); err != nil && ctx.Err() == nil {
+		// The horizon leaves room for the batches that are written during the call.
+		cutoff, horizon := s.cfg.Now().Add(-min(batchesKept, s.cfg.Retention)), s.cfg.Now().Add(time.Hour)
+		if err := s.cfg.Writer.PruneBatches(ctx, cutoff.UnixMilli(), horizon.UnixMilli()); err != nil && ctx.Err() == nil {
 			s.cfg.Log.Warn("old batches could not be deleted from the backup", "error", err)
 		}
 	}

@@ -48,7 +48,7 @@ func (u *uploader) step(ctx context.Context) {
 			g.watchedSince = time.Now() // after an outage of the target, let the same node continue
 		} else if g.owns() {
 			// Start a task even after a failure, because retention may free a full target.
-			g.startTask(ctx, u.request, u.shipper.snapshots)
+			g.startTask(ctx, u.request, u.ledgerTimeMS(g), u.shipper.snapshots)
 		}
 		g.publish(u.request, cmp.Or(u.readErr, u.presenceErr, u.checkShared(g)))
 	}

@@ -44,7 +44,7 @@ func (up *update) prepare(ctx context.Context, source Source) (err error) {
 	if next.Waiting {
 		up.at = next.Position
 	}
-	up.background.applyTo(next, up.request)
+	up.background.applyTo(next, up.request, up.horizonMS())
 	if err := up.addEntries(ctx, source); err != nil {
 		return fmt.Errorf("upload entries: %w", err)
 	}

@@ -146,6 +146,9 @@ func (v *view) newest(group uint32) (newest backup.Head) {
 func (v *view) readRequest(ctx context.Context) error {
 	v.requestRead = time.Now()
 	atMS, err := v.Writer.Requested(ctx)
+	if v.isFuture(v.request.atMS) { // no snapshot could satisfy it
+		v.request = request{}
+	}
 	if err == nil && atMS != v.request.atMS && atMS <= v.Now().UnixMilli() {
 		v.request = request{atMS, time.Now()}
 	}

@@ -11,6 +11,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/node/internal/cluster/clustertime"
 	"github.com/edgereel/edgereel/node/internal/recovery/datadir"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -54,6 +55,7 @@ func TestRetention_SurvivesMovesAndRecovery(t *testing.T) {
 		}
 		hold("old")
 		c.behind.Store(0)
+		<-time.After(2 * clustertime.Interval) // in virtual time, until the voters have agreed
 		c.eventually("the shard's time", func() error {
 			_, err := c.leaderOf(1).ConfirmClocks(c.Context(), "test")
 			return err

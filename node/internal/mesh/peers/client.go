@@ -36,6 +36,8 @@ type Client struct {
 	MaxRules func() uint32
 	// MaxTableBytes is the size of the largest table that this node stores.
 	MaxTableBytes int64
+	// WrongClock reports whether a voter's clock would keep it from leading. It may be nil.
+	WrongClock func(node string) bool
 }
 
 var _ consensus.Peers = (*Client)(nil)
@@ -55,7 +57,7 @@ func (p *Client) Clocks(ctx context.Context, voters []string) ([]int64, error) {
 		}
 		asked++
 		calls.Go(func() {
-			ms, err := p.clock(ctx, v)
+			ms, err := p.Clock(ctx, v)
 			if err != nil {
 				ms = 0
 			}
@@ -77,7 +79,8 @@ func (p *Client) Clocks(ctx context.Context, voters []string) ([]int64, error) {
 	return readings, nil
 }
 
-func (p *Client) clock(ctx context.Context, node string) (int64, error) {
+// Clock returns the clock of another node's host in Unix milliseconds.
+func (p *Client) Clock(ctx context.Context, node string) (int64, error) {
 	var reply edgereelv1.ClockReply
 	if err := meshcall.Ask(ctx, p.RPC, node, MethodClock, &edgereelv1.ClockRequest{Version: WireVersion}, &reply); err != nil {
 		return 0, err
@@ -116,10 +119,10 @@ func (p *Client) RegistryRules(ctx context.Context, node string) (uint32, error)
 }
 
 // Healthy returns how long a node has been continuously alive. It returns 0 if the
-// node should not lead because it is down, draining or low on disk space.
+// node should not lead because it is down, draining or low on disk space, or has a wrong clock.
 func (p *Client) Healthy(node string) time.Duration {
 	m, ok := p.Gossip.Member(node)
-	if !ok || m.Short || !p.Up(node) {
+	if !ok || m.Short || !p.Up(node) || p.WrongClock != nil && p.WrongClock(node) {
 		return 0
 	}
 	return p.Now().Sub(m.Since)

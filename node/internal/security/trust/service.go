@@ -47,7 +47,7 @@ type Members interface {
 }
 
 // Service keeps a node's Store up to date and implements TrustService. All fields except
-// Dialer are required.
+// Dialer and AwaitTime are required.
 type Service struct {
 	Store    *keystore.Store
 	Registry *registry.Service
@@ -61,6 +61,8 @@ type Service struct {
 	Mesh       registry.Caller
 	// Dialer lets an edge ask for its readmission. It is nil on a voter.
 	Dialer Dialer
+	// AwaitTime waits until the Store's clock is reliable.
+	AwaitTime func(context.Context) error
 	// Apply makes the node use the Store's current keys and certificates. Fatal stops
 	// a node that has been revoked.
 	Apply  func()
@@ -182,6 +184,11 @@ func (s *Service) changeLogged(ctx context.Context, edit func(v *keystore.View, 
 		v, err := s.latest(ctx)
 		if err != nil {
 			return err
+		}
+		if s.AwaitTime != nil {
+			if err := s.AwaitTime(ctx); err != nil {
+				return api.Refuse("unavailable", "%s", err)
+			}
 		}
 		next := v.Record().Next()
 		e, err := edit(v, next)
