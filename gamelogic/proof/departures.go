@@ -15,12 +15,32 @@ type Departure struct {
 	GainMinor float64
 }
 
-// maxFollowed limits the transitions that are followed to weigh the departures.
-const maxFollowed = 2_000_000
+const (
+	// maxFollowed limits the transitions that are followed to weigh the departures.
+	maxFollowed = 2_000_000
+	// departuresPerStart limits the memory for starts that share many departures.
+	departuresPerStart = 16
+)
+
+// departuresByStart returns the departures that gain most from each start. The starts share maxFollowed, so
+// the lists can lack late moves.
+func (s solution) departuresByStart(starts []Start) [][]Departure {
+	lists := make([][]Departure, len(starts))
+	rounds := 0.0
+	for _, start := range starts {
+		rounds += float64(start.Rounds)
+	}
+	for i, start := range starts {
+		list := s.departures(starts[i:i+1], s.roots[i:i+1], int(maxFollowed*float64(start.Rounds)/max(1, rounds)))
+		slices.SortStableFunc(list, func(a, b Departure) int { return cmp.Compare(b.GainMinor, a.GainMinor) })
+		lists[i] = slices.Clone(list[:min(len(list), departuresPerStart)])
+	}
+	return lists
+}
 
 // departures follows the best play from the starts, and credits each move with its own gain. A
-// fair gamble that only leads to an unfair one therefore gets none.
-func (s solution) departures(starts []Start) []Departure {
+// fair gamble that only leads to an unfair one therefore gets none. roots is parallel to starts.
+func (s solution) departures(starts []Start, roots []int, limit int) []Departure {
 	float := func(r *big.Rat) float64 {
 		v, _ := r.Float64()
 		return v
@@ -36,15 +56,20 @@ func (s solution) departures(starts []Start) []Departure {
 			gains[Departure{Move: move.String(), Shown: shown}] += times * float(move.reward)
 		}
 	}
-	for i, at := range s.roots {
+	for i, at := range roots {
 		arrive(at, starts[i].Shown, float64(starts[i].Rounds))
 	}
-	for followed := 0; len(arrivals) > 0 && followed < maxFollowed; {
+	for followed := 0; len(arrivals) > 0; {
+		for at := range arrivals {
+			followed += len(moveAt(at).seen)
+		}
+		if followed > limit {
+			break
+		}
 		current := arrivals
 		arrivals = map[int]float64{}
 		for at, times := range current {
 			for _, e := range moveAt(at).seen {
-				followed++
 				arrive(e.to, e.excerpt, times*float(e.weight))
 			}
 		}

@@ -153,9 +153,14 @@ func (w *walk) tooLarge(s Size) error {
 // about a kilobyte, and one state can offer thousands.
 const movesPerState = 8
 
+// refusalsPerMove is the number of refused choices, such as boxes that are already open, that take the
+// memory of one move.
+const refusalsPerMove = 6
+
 // tooManyMoves returns ErrTooLarge if the graph would not fit into memory.
 func (w *walk) tooManyMoves() error {
-	if limit := max(w.cfg.MaxStates, DefaultMaxStates); w.moves.Load()/movesPerState > limit {
+	moves := w.moves.Load() - w.refusals + w.refusals/refusalsPerMove
+	if limit := max(w.cfg.MaxStates, DefaultMaxStates); moves/movesPerState > limit {
 		return fmt.Errorf("%w: its states offer more than %d moves", ErrTooLarge, limit*movesPerState)
 	}
 	return nil

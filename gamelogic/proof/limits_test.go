@@ -2,6 +2,7 @@ package proof_test
 
 import (
 	"errors"
+	"math/big"
 	"testing"
 
 	"github.com/edgereel/edgereel/gamelogic/internal/tiny"
@@ -33,5 +34,18 @@ func TestExact_SizeOfAnAbandonedWalkIgnoresWorkers(t *testing.T) {
 	}
 	if sizes[0] != sizes[1] {
 		t.Errorf("the sizes differ: %+v", sizes)
+	}
+}
+
+// Each of 500 steps has 10,000 leaves, so a walk would reach its limit only after 100 of them.
+func TestSolveFrom_DoesNotStartAHopelessWalk(t *testing.T) {
+	state := tiny.Load(tiny.State)
+	step := tiny.If(tiny.Equal(state, tiny.I32(500)), tiny.Close(tiny.I32(1)), tiny.Open(tiny.I32(0), tiny.Add(state, tiny.I32(1)), 1<<2))
+	m := loadTiny(t, tiny.New(tiny.Keep(tiny.Draw(10_000)), step))
+	var walked uint64
+	cfg := proof.ExactConfig{Mode: "base", StakeMinor: 1, MaxLeaves: 1_000_000, Progress: func(done, _ uint64) { walked = done }}
+	start := proof.Situation{Offered: []string{"pick"}, States: map[string]*big.Rat{"\x00\x00\x00\x00": big.NewRat(1, 1)}}
+	if _, err := proof.SolveFrom(t.Context(), m, cfg, []proof.Start{{Situation: start}}); !errors.Is(err, proof.ErrTooLarge) || walked > 0 {
+		t.Errorf("it ended after %d leaves: %v", walked, err)
 	}
 }

@@ -2,7 +2,9 @@ package proof
 
 import (
 	"context"
+	"maps"
 	"math/big"
+	"slices"
 
 	"github.com/edgereel/edgereel/gamelogic"
 )
@@ -47,6 +49,8 @@ type Solution struct {
 	// bound unless there are too many visible histories.
 	Reached    []float64
 	Departures []Departure // of that strategy
+	// DeparturesByStart is parallel to the starts, and lists the departures that gain most from each.
+	DeparturesByStart [][]Departure
 }
 
 // SolveFrom is like Solve, but also describes the best play.
@@ -55,12 +59,15 @@ func SolveFrom(ctx context.Context, m *gamelogic.Module, cfg ExactConfig, situat
 	roots := make([]belief, len(situations))
 	for i, s := range situations {
 		roots[i] = belief{}
-		for state, weight := range s.States {
-			roots[i].add(w.positionOf([]byte(state), s.Offered), weight)
+		for _, state := range slices.Sorted(maps.Keys(s.States)) {
+			roots[i].add(w.positionOf([]byte(state), s.Offered), s.States[state])
 			if err := w.tooManyMoves(); err != nil {
 				return Solution{}, err
 			}
 		}
+	}
+	if err := w.scout(ctx); err != nil {
+		return Solution{}, err
 	}
 	if err := w.all(ctx); err != nil {
 		return Solution{}, err
@@ -82,5 +89,5 @@ func SolveFrom(ctx context.Context, m *gamelogic.Module, cfg ExactConfig, situat
 		gains[i].Best, _ = s.best.bound[at].Float64()
 		gains[i].Worst, _ = s.worst.bound[at].Float64()
 	}
-	return Solution{w.size(), gains, reached, s.departures(situations)}, nil
+	return Solution{w.size(), gains, reached, s.departures(situations, s.roots, maxFollowed), s.departuresByStart(situations)}, nil
 }

@@ -204,7 +204,7 @@ func (g *graph) iterate(ctx context.Context, p policy, sign int) (policy, []*big
 func (q *position) choose(current int, worth *big.Rat, value []*big.Rat, sign int) (int, *big.Rat) {
 	chosen := current
 	for i, a := range q.actions {
-		if i == current {
+		if i == current || a.equals(q.actions[current], value) {
 			continue
 		}
 		if v := a.worth(value); v.Cmp(worth) == sign {
@@ -213,6 +213,32 @@ func (q *position) choose(current int, worth *big.Rat, value []*big.Rat, sign in
 	}
 	return chosen, worth
 }
+
+// maxComparedEdges limits the quadratic work of action.equals.
+const maxComparedEdges = 32
+
+// equals reports whether two actions have pairwise equal outcomes, like the positions of a fair board.
+// That is much cheaper to see than their worth. It may miss that they do.
+func (a *action) equals(b *action, value []*big.Rat) bool {
+	if len(a.edges) != len(b.edges) || len(a.edges) > maxComparedEdges || a.reward != nil || b.reward != nil {
+		return false
+	}
+	var buffer [maxComparedEdges]edge
+	unmatched := append(buffer[:0], b.edges...)
+	for _, e := range a.edges {
+		i := slices.IndexFunc(unmatched, func(f edge) bool {
+			return e.win == f.win && e.weight == f.weight && (e.to == f.to || e.to != closed && f.to != closed && same(value[e.to], value[f.to]))
+		})
+		if i < 0 {
+			return false
+		}
+		unmatched = slices.Delete(unmatched, i, i+1)
+	}
+	return true
+}
+
+// same compares two fractions without the multiplications of big.Rat.Cmp.
+func same(a, b *big.Rat) bool { return a.Num().Cmp(b.Num()) == 0 && a.Denom().Cmp(b.Denom()) == 0 }
 
 func (a *action) worth(value []*big.Rat) *big.Rat {
 	var total products

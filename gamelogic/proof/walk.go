@@ -59,7 +59,7 @@ type graph struct{ positions []*position }
 type edge struct {
 	to     int // index of the next position, or the constant closed
 	win    int64
-	weight *big.Rat // total probability of those leaves
+	weight *big.Rat // total probability of those leaves; edges share it, so it must not be changed
 }
 
 // outcome is the map key under which equivalent draw sequences are counted. hi and lo
@@ -76,6 +76,17 @@ func (k outcome) probability(n uint64) *big.Rat {
 	return new(big.Rat).SetFrac(new(big.Int).SetUint64(n), sum{k.hi, k.lo}.int())
 }
 
+// weights lets edges share their probabilities, of which most games have only a few.
+type weights map[[3]uint64]*big.Rat
+
+func (w weights) of(k outcome, n uint64) *big.Rat {
+	key := [3]uint64{n, k.hi, k.lo}
+	if w[key] == nil {
+		w[key] = k.probability(n)
+	}
+	return w[key]
+}
+
 // walk holds the graph of round states during an enumeration. Each worker modifies
 // only its own share of the work, and holds mu to look up a state.
 type walk struct {
@@ -86,6 +97,7 @@ type walk struct {
 	sampledLeaves uint64
 	observer      *observer     // nil unless presentations are recorded
 	moves         atomic.Uint64 // actions of all positions
+	refusals      uint64        // those of them that the module refuses; it changes only between batches
 	// begun is the size before an unfinished batch, or zero. How far that batch got depends on the workers.
 	begun Size
 
@@ -223,6 +235,9 @@ func (w *walk) all(ctx context.Context) error {
 			if err := workers[0].probe(a); err != nil {
 				return err
 			}
+			if a.refused {
+				w.refusals++
+			}
 		}
 		if err := workers[0].affordable(ctx, batch); err != nil {
 			return err
@@ -329,12 +344,13 @@ func (w *walk) actions(ctx context.Context, workers crew, batch []*action) error
 			return err
 		}
 	}
+	shared := weights{}
 	for _, a := range batch {
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
 		if !a.refused {
-			if err := w.addEdges(a); err != nil {
+			if err := w.addEdges(a, shared); err != nil {
 				return fmt.Errorf("walk action %q, choice %d, in state %x: %w", a.name, a.choice, w.stateOf(a), err)
 			}
 		}
@@ -344,11 +360,13 @@ func (w *walk) actions(ctx context.Context, workers crew, batch []*action) error
 
 // addEdges converts an action's outcome counts into graph edges with exact
 // probabilities.
-func (w *walk) addEdges(a *action) error {
-	whole, leaves := new(big.Rat), uint64(0)
+func (w *walk) addEdges(a *action, shared weights) error {
+	var total products
+	one, leaves := big.NewRat(1, 1), uint64(0)
+	a.edges = slices.Grow(a.edges, len(a.counts))
 	for k, n := range a.counts {
-		e := edge{k.to, k.win, k.probability(n)}
-		whole.Add(whole, e.weight)
+		e := edge{k.to, k.win, shared.of(k, n)}
+		total.add(e.weight, one)
 		leaves += n
 		a.edges = append(a.edges, e)
 	}
@@ -356,7 +374,7 @@ func (w *walk) addEdges(a *action) error {
 	w.setLeaves(a, leaves)
 	// The probabilities sum to 1, provided that each draw's bound depends only on the
 	// earlier draws.
-	if whole.Cmp(big.NewRat(1, 1)) != 0 {
+	if whole := total.sum(); whole.Cmp(one) != 0 {
 		return fmt.Errorf("%w: the probabilities of its outcomes sum to %s", ErrHiddenState, whole.FloatString(9))
 	}
 	return nil
