@@ -10,7 +10,7 @@ import (
 
 // stateVersion must change whenever savedState or the way in which rounds are played and
 // scheduled changes, so that older checkpoints are ignored.
-const stateVersion = 4
+const stateVersion = 5
 
 // savedState is the content of a checkpoint. The stages before enumeration take seconds
 // and are simply repeated.

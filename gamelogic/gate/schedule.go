@@ -15,6 +15,8 @@ type job interface {
 	// steps returns the number of steps played, which measures work in the same way on
 	// every machine.
 	steps() uint64
+	// waits reports whether another job must finish first.
+	waits() bool
 	// left predicts the number of rounds that remain.
 	left() uint64
 	// cost returns the measured CPU time of a round, in seconds.
@@ -52,6 +54,7 @@ func (c *checker) failing() bool {
 func (c *checker) schedule(ctx context.Context) error {
 	for list := c.jobs(); len(list) > 0; list = c.jobs() {
 		c.simulationProgress()
+		list = slices.DeleteFunc(list, job.waits)
 		err := slices.MinFunc(list, func(a, b job) int { return cmp.Compare(a.steps(), b.steps()) }).advance(ctx)
 		if errors.Is(err, errBudget) {
 			c.r.BudgetSpent = true

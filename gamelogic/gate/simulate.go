@@ -112,6 +112,7 @@ type modeJob struct {
 }
 
 func (j modeJob) steps() uint64 { return j.s.Simulation.Tally.steps() }
+func (modeJob) waits() bool     { return false }
 
 func (j modeJob) left() uint64 {
 	t := j.s.Simulation.Tally
@@ -168,9 +169,7 @@ func (j modeJob) addBlock() {
 	if t.Choices && s.exact == nil && c.m != nil && s.Comparison == nil {
 		s.Comparison = &comparison{}
 	}
-	if j.decide(); sim.Done && !sim.Wrong {
-		strategyJob{c, s}.reconsider()
-	}
+	j.decide()
 }
 
 // decide ends the simulation, starts another run, or lets the current one continue.

@@ -65,9 +65,19 @@ func (k *candidate) gain() (mean, se float64) {
 func (j strategyJob) active() []*candidate {
 	x := j.s.Comparison
 	waits := x.Bound.Verdict == "" || j.bounded()
+	batches, rounds := j.shortSample()
 	return slices.DeleteFunc(slices.Clone(x.Candidates), func(k *candidate) bool {
-		return k.Verdict != "" || waits && !j.c.measuring && k.Batches >= leastBatches && k.Rounds >= j.leastRounds() && j.agrees(k)
+		return k.Verdict != "" || waits && !j.c.measuring && k.Batches >= batches && k.Rounds >= rounds && j.agrees(k)
 	})
+}
+
+// shortSample returns the least that every candidate plays. It is smaller if the bound does the work of
+// judging their RTPs, which it cannot do for all stakes.
+func (j strategyJob) shortSample() (batches, rounds uint64) {
+	if j.c.measuring || j.c.variesStakes() || j.s.Comparison.Bound.Verdict != "" && !j.boundsAgree() {
+		return leastBatches, j.leastRounds()
+	}
+	return turnBatches, j.leastRounds() / (leastBatches / turnBatches)
 }
 
 func (x *comparison) add(s strategy.Strategy) {
@@ -135,6 +145,11 @@ type strategyJob struct {
 func (j strategyJob) steps() uint64 { return j.s.Comparison.Steps }
 func (j strategyJob) cost() float64 { return j.s.Comparison.Speed.cost() }
 
+func (j strategyJob) waits() bool {
+	m := j.s.Comparison.Bound.Sampling
+	return m != nil && m.Waits && j.awaitsDeclared()
+}
+
 func (j strategyJob) left() uint64 {
 	x, left := j.s.Comparison, uint64(0)
 	for _, k := range j.active() {
@@ -199,7 +214,8 @@ func (j strategyJob) settle() {
 
 // compares reports whether the candidates need more rounds.
 func (j strategyJob) compares() bool {
-	return len(j.active()) > 0 || j.s.Comparison.Rounds < min(j.leastRounds(), j.c.cfg.MaxRounds)
+	_, least := j.shortSample()
+	return len(j.active()) > 0 || j.s.Comparison.Rounds < min(least, j.c.cfg.MaxRounds)
 }
 
 func (j strategyJob) advanceCandidates(ctx context.Context) error {

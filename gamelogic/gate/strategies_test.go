@@ -161,3 +161,13 @@ func TestCheck_RefusedChoiceIsSkipped(t *testing.T) {
 		t.Errorf("%s: %+v", r.Verdict, r.Checks)
 	}
 }
+
+// All picks are worth the same and no step pays more than the maximum of four, so the bound has no
+// objection. Only a strategy that plays whole rounds sees that a run of pick 1 can pay six.
+func TestCheck_OtherStrategyAboveTheMaximumWinFails(t *testing.T) {
+	t.Parallel()
+	twice := tiny.If(oneIn(2), tiny.Open(tiny.I32(3), tiny.I32(1), offerPick), pays(0))
+	climb := tiny.If(tiny.Equal(tiny.Load(tiny.Choice), tiny.I32(1)), hides(tiny.Add(held, tiny.I32(1))), pays(1))
+	pick := tiny.If(above(held, 12), tiny.If(oneIn(3), pays(3), pays(0)), tiny.If(held, climb, picked(pays(2), twice)))
+	fails(t, threePicks(tiny.Join(uncountable, hides(tiny.I32(0))), pick, fair).check(t), "strategies", "always pick 1")
+}

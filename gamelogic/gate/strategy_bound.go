@@ -18,8 +18,6 @@ const (
 	openingParts    = 8
 	firstTurnRounds = 2048
 	maxTurnSteps    = 16_000_000
-	// maxTurnLeaves limits the enumeration of what follows a turn's openings.
-	maxTurnLeaves = 2_000_000
 	// maxRestarts limits how often the sample starts again with more hidden draws.
 	maxRestarts = 6
 )
@@ -30,12 +28,13 @@ type bound struct {
 	gainEvidence
 	Hidden, Unshown         []strategy.DrawID // see strategy.Sample
 	Turns, Restarts, Leaves uint64
-	Sampling                *sampling // nil while the rest is solved exactly
-	Earlier                 ceiling   // from evidence that was discarded
-	Hides                   bool      // the best moves may need knowledge that a player lacks
-	Exceeds                 bool      // more evidence would not bring the bound within the sheet's limit
-	TooLarge                bool      // there are too many states to compare their moves precisely
-	Verdict                 Verdict   // empty while more turns are needed
+	Solutions               map[string]solution // of earlier turns, by solver.key
+	Sampling                *sampling           // nil while the rest is solved exactly
+	Earlier                 ceiling             // from evidence that was discarded
+	Hides                   bool                // the best moves may need knowledge that a player lacks
+	Exceeds                 bool                // more evidence would not bring the bound within the sheet's limit
+	TooLarge                bool                // there are too many states to compare their moves precisely
+	Verdict                 Verdict             // empty while more turns are needed
 }
 
 // boundLeft predicts the number of openings that remain to be sampled.
@@ -44,8 +43,11 @@ func (j strategyJob) boundLeft() uint64 {
 	if b.Verdict != "" {
 		return 0
 	}
-	if m := b.Sampling; m != nil {
-		return max(rounds(float64(m.Size)*m.Effort), j.c.unseen(j.s))
+	if m := b.Sampling; m != nil && m.Waits {
+		work, _ := j.neededWork()
+		return rounds(work)
+	} else if m != nil {
+		return max(rounds(m.work()), j.c.unseen(j.s))
 	}
 	_, half := b.Best.mean(b.Rounds)
 	need := j.c.unseen(j.s) + rounds(float64(b.Rounds)*math.Pow(half/j.c.margin, 2))
@@ -97,61 +99,4 @@ func (j strategyJob) addOpenings(sample *strategy.Sample) {
 	x.Openings += sample.Rounds
 	b.Turns, b.Rounds, b.Steps, b.Decisions = b.Turns+1, b.Rounds+sample.Rounds, b.Steps+sample.Steps, b.Decisions+sample.Decisions()
 	b.Unshown, b.Hides = strategy.Union(b.Unshown, sample.Unshown), b.Hides || sample.Hides(b.Hidden)
-}
-
-func (j strategyJob) advanceSolving(ctx context.Context) (fault, err error) {
-	c, x, b := j.c, j.s.Comparison, &j.s.Comparison.Bound
-	before, size := c.spent(), max(firstTurnRounds, min(7*b.Rounds, j.boundLeft(), b.mostOpenings()))
-	sample, fault, err := j.openings(ctx, size)
-	if fault != nil || err != nil {
-		return fault, err
-	}
-	next := *b // an interrupted turn changes nothing
-	err = c.within(ctx, c.cfg.Budget, c.simulationProgress, func(ctx context.Context) {
-		fault = j.solve(ctx, &next, j.stake(b.Turns), sample.Sorted(), maxSplits)
-	})
-	if fault != nil || err != nil {
-		return fault, err
-	}
-	leaves := next.Leaves - b.Leaves
-	*b = next
-	x.Steps, x.Speed = x.Steps+sample.Steps+leaves, speed{sample.Rounds, c.spent() - before}
-	j.addOpenings(sample)
-	j.judgeSolved()
-	expected := b.Leaves
-	if sample.Rounds < size { // situations rarely repeat, so later turns cost as much
-		expected += leaves * (j.boundLeft() / sample.Rounds)
-	}
-	if b.Verdict == "" && b.Sampling == nil && expected > c.withinFuel(DefaultMaxLeaves) {
-		j.startSampling()
-	}
-	return nil, nil
-}
-
-// maxSplits is how often a turn's situations are halved if they are too many to solve together.
-const maxSplits = 2
-
-// solve adds the gains of the situations to b.
-func (j strategyJob) solve(ctx context.Context, b *bound, stakeMinor int64, situations []*strategy.Situation, splits int) error {
-	var list []proof.Start
-	for _, s := range situations {
-		list = append(list, s.Start)
-	}
-	cfg := proof.ExactConfig{Mode: j.s.mode.Name, StakeMinor: stakeMinor, MaxLeaves: j.c.withinFuel(maxTurnLeaves), Workers: j.c.cfg.Workers}
-	solution, err := proof.SolveFrom(ctx, j.c.m, cfg, list)
-	if half := len(list) / 2; errors.Is(err, proof.ErrTooLarge) && splits > 0 && half > 0 {
-		if err := j.solve(ctx, b, stakeMinor, situations[:half], splits-1); err != nil {
-			return err
-		}
-		return j.solve(ctx, b, stakeMinor, situations[half:], splits-1)
-	}
-	b.Leaves += solution.Leaves
-	costMinor := float64(stakeMinor) * float64(j.s.mode.CostX100) / 100
-	for i, g := range solution.Bounds {
-		b.Found.add(solution.Reached[i]/costMinor, situations[i].Rounds)
-		b.Best.add(g.Best/costMinor, situations[i].Rounds)
-		b.Worst.add(g.Worst/costMinor, situations[i].Rounds)
-	}
-	b.FoundMoves = b.FoundMoves.Plus(strategy.Departures(solution.Departures), 1/costMinor)
-	return err
 }

@@ -74,8 +74,8 @@ func (j strategyJob) judgeSolved() {
 		b.Verdict = Fail
 	case fits && precise:
 		b.Verdict = Pass
-	case b.Exceeds && b.Hides:
-		j.startSampling() // it also looks for moves that need no hidden knowledge
+	case b.Exceeds && (b.Hides || b.gap() > margin/2):
+		j.startSampling() // it also finds moves that need no hidden knowledge, or follow countless presentations
 	case b.Exceeds && !j.mayFail(), b.Rounds >= j.c.cfg.MaxRounds:
 		b.Verdict = Unproved
 	}
@@ -95,20 +95,28 @@ func (j strategyJob) declaredEstimate() (rtp, half float64) {
 	return declared, j.c.margin / 2
 }
 
+// awaitsDeclared reports whether declaredEstimate may still change.
+func (j strategyJob) awaitsDeclared() bool {
+	return j.s.exact == nil && !j.c.measuring && !j.s.Simulation.Done
+}
+
+// sampleFits reports whether an estimated gain holds the best play to 100% and to the sheet.
+func (j strategyJob) sampleFits(gain, half float64, openings uint64) bool {
+	declared, _, optimal := j.claims()
+	base, baseHalf := j.declaredEstimate()
+	half = j.withUnseenAfter(half, openings)
+	return declared+gain+half <= j.houseLimit()+finest && base+gain+math.Hypot(baseHalf, half) <= optimal+boundMargins*j.c.margin
+}
+
 // judgeSampling sets the verdict of a bound whose situations are estimated, or prepares another turn.
 func (j strategyJob) judgeSampling() {
 	b, margin := &j.s.Comparison.Bound, j.c.margin
-	declared, _, optimal := j.claims()
-	_, high := j.boundRange()
+	declared, _, _ := j.claims()
 	gain, half := b.Best.mean(b.Rounds)
 	found, foundHalf := b.Found.mean(b.Rounds)
-	base, baseHalf := j.declaredEstimate()
-	fits := high <= j.houseLimit()+finest && base+gain+math.Hypot(baseHalf, j.withUnseen(half)) <= optimal+boundMargins*margin
-	// room is the sum of bias and error at which an honest mode is likely to pass.
-	room := min(1.5*margin, max(margin/2, 0.8*(j.houseLimit()-optimal)))
-	precise := b.gap()+half <= j.tolerance()
+	fits, precise := j.sampleFits(gain, half, b.Rounds), b.gap()+half <= j.tolerance()
 	if j.c.measuring {
-		room, precise = margin, b.gap()+half <= margin
+		precise = b.gap()+half <= margin
 	}
 	// If hidden states never recur, more openings yield neither a tighter bound nor common moves.
 	hopeless := b.Hides && b.Sampling.Scattered && (b.Exceeds || j.disagrees(declared+found-foundHalf))
@@ -117,20 +125,12 @@ func (j strategyJob) judgeSampling() {
 	switch name, _ := j.boundViolation(); {
 	case name != "":
 		b.Verdict = Fail
+	case j.awaitsDeclared() && !b.Exceeds && (fits && precise && enough || j.lastTurnIsNext()):
+		b.Sampling.Waits = true
 	case fits && precise && enough && !b.Exceeds:
 		b.Verdict = Pass
-	case hopeless, b.Exceeds && enough && !j.mayFail(), !j.nextTurn(room):
+	case hopeless, b.Exceeds && enough && !j.mayFail(), !j.nextTurn():
 		b.Verdict = Unproved
-	default:
-		b.Verdict = ""
-	}
-}
-
-// reconsider judges an estimated bound again, now that the declared strategy has been simulated.
-func (j strategyJob) reconsider() {
-	if x := j.s.Comparison; x != nil && x.Bound.Sampling != nil && x.Bound.Verdict == Pass {
-		j.judgeSampling()
-		j.settle()
 	}
 }
 
@@ -140,4 +140,13 @@ func (j strategyJob) bounded() bool {
 	_, worst, _ := j.claims()
 	low, _ := j.boundRange()
 	return b.Verdict == Pass && low >= worst-j.tolerance()
+}
+
+// boundsAgree reports whether, in addition, neither bound suggests a strategy that would fail the mode.
+func (j strategyJob) boundsAgree() bool {
+	b := &j.s.Comparison.Bound
+	declared, worst, optimal := j.claims()
+	loss, lossHalf := b.Worst.mean(b.Rounds)
+	gain, half := b.Best.mean(b.Rounds)
+	return j.bounded() && declared+loss+lossHalf >= worst-j.c.margin && declared+gain-half <= min(1+finest, optimal+j.c.margin)
 }

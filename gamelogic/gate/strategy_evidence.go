@@ -57,7 +57,11 @@ func (s *gainSums) mean(rounds uint64) (mean, half float64) {
 // withUnseen widens half an interval for situations and prizes that were too rare to be sampled, as
 // checker.interval does.
 func (j strategyJob) withUnseen(half float64) float64 {
-	unseen := unseenRounds * mostPerCost(j.s) / float64(max(1, j.s.Comparison.Bound.Rounds))
+	return j.withUnseenAfter(half, j.s.Comparison.Bound.Rounds)
+}
+
+func (j strategyJob) withUnseenAfter(half float64, openings uint64) float64 {
+	unseen := unseenRounds * mostPerCost(j.s) / float64(max(1, openings))
 	return unseen/2 + math.Hypot(unseen/2, half)
 }
 
@@ -111,5 +115,5 @@ func (j strategyJob) ceiling() ceiling {
 func (j strategyJob) restartBound() {
 	b := &j.s.Comparison.Bound
 	b.Earlier = j.ceiling()
-	b.gainEvidence = gainEvidence{}
+	b.gainEvidence, b.Solutions = gainEvidence{}, nil
 }

@@ -174,22 +174,41 @@ func (j strategyJob) boundDoubt() string {
 	case b.Exceeds:
 		return "the upper bound stays above rtp_optimal or 100 %: check the odds of the moves"
 	case b.TooLarge:
-		return "there are too many decision states to compare their moves precisely: keep only what affects the rest of the round in the state"
+		return "there are too many decision states to compare their moves precisely: keep only what affects the rest of the round in the state" + j.boardAdvice()
 	}
 	return ""
+}
+
+// leastPositions is the number of choices from which an action is likely to pick from a board.
+const leastPositions = 5
+
+// boardAdvice says how to restate a pick board that was too large to solve, or returns "".
+func (j strategyJob) boardAdvice() string {
+	x, board, positions := j.s.Comparison, "", uint32(leastPositions-1)
+	for _, action := range slices.Concat(x.Decisions...) {
+		if n := j.c.choices(action); n > positions {
+			board, positions = action, n
+		}
+	}
+	if board == "" || x.Bound.Sampling == nil || j.capped() || j.c.failing() {
+		return ""
+	}
+	return fmt.Sprintf("; if the %d choices of %q are positions with the same odds, declare that action without choices, "+
+		"remove the picked positions from the state, and let the front end show each prize where the player picked", positions, board)
 }
 
 // openPoint says what keeps the comparison from passing, or returns "".
 func (j strategyJob) openPoint() string {
 	x := j.s.Comparison
 	open := slices.IndexFunc(x.Candidates, func(k *candidate) bool { return k.Verdict == Unproved && j.finalVerdict(k) == Unproved })
+	_, least := j.shortSample()
 	switch doubt := j.boundDoubt(); {
 	case doubt != "":
 		return doubt
 	case open >= 0 && x.Candidates[open].Rounds < j.c.cfg.MaxRounds:
 		return fmt.Sprintf("the strategy %q is at or beyond rtp_worst, rtp_optimal or 100 %%: check those figures", x.Candidates[open].Strategy)
-	case open >= 0 || !x.Done || x.Rounds < j.leastRounds() || !j.capped():
-		return "there is too little evidence to hold all strategies to rtp_worst and rtp_optimal: " + j.c.remedy()
+	case open >= 0 || !x.Done || x.Rounds < least || !j.capped():
+		return "there is too little evidence to hold all strategies to rtp_worst and rtp_optimal: " + j.c.remedy() + j.boardAdvice()
 	}
 	return ""
 }

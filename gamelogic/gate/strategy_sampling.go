@@ -16,10 +16,6 @@ const (
 	// mostEstimates is the number of independent estimates of a mode's only situation. If there are
 	// several, each gets fewer according to its share of the noise.
 	mostEstimates = 16
-	// maxGrowth limits the work of a turn, relative to the one before.
-	maxGrowth = 24
-	// reserve enlarges a turn beyond the prediction, because one that is too small is wasted.
-	reserve = 1.25
 	// The work between two checkpoints is at least leastTasks estimates and about taskSteps steps.
 	leastTasks = 8
 	taskSteps  = 8_000_000
@@ -37,6 +33,9 @@ type sampling struct {
 	Scattered bool
 	// Full is the number of openings at which a sample ran out of room for situations, or 0.
 	Full uint64
+	// Waits is set until the declared strategy has been simulated, because that result decides how
+	// precise the bound must be.
+	Waits bool
 
 	Next      int          // the turn's next task
 	Turn      gainEvidence // replaces the bound's evidence when the turn is complete
@@ -150,6 +149,11 @@ func divideEffort(situations []*strategy.Situation, pilots []*strategy.Estimated
 // advanceSampling plays the next tasks of the turn.
 func (j strategyJob) advanceSampling(ctx context.Context) (fault, err error) {
 	x, b, m := j.s.Comparison, &j.s.Comparison.Bound, j.s.Comparison.Bound.Sampling
+	if m.Waits {
+		m.Waits = false
+		j.judgeSampling()
+		return nil, nil
+	}
 	before := j.c.spent()
 	if j.s.plan == nil {
 		if j.s.plan, fault, err = j.planTurn(ctx); j.s.plan == nil {
@@ -209,46 +213,4 @@ func (j strategyJob) addEstimate(t *task, result *strategy.Estimated) {
 	if gain, ok := result.First[t.common]; ok {
 		turn.CommonMoves = turn.CommonMoves.Plus(strategy.Moves{t.From.Credit(j.c.m.Manifest(), t.common, gain)}, weight)
 	}
-}
-
-// nextTurn sizes the next turn, and reports whether the limits allow one. More turns narrow the interval,
-// but only larger estimates reduce their bias, and then the earlier ones must be discarded.
-func (j strategyJob) nextTurn(room float64) bool {
-	c, b, m := j.c, &j.s.Comparison.Bound, j.s.Comparison.Bound.Sampling
-	_, half := b.Best.mean(b.Rounds)
-	last, gap := float64(m.Size)*m.Effort, b.gap()
-	short := b.Rounds < c.unseen(j.s)
-	biased := gap > room/2 && (short || gap+j.withUnseen(half)/math.Sqrt2 > room) || gap > half && b.Rounds >= 4*c.unseen(j.s)
-	work := max(last, float64(b.Rounds))
-	if biased {
-		work = last * max(math.Pow((gap+half)/room, 2)*reserve, 2)
-	}
-	if short {
-		work = max(work, 1.5*float64(c.unseen(j.s)))
-	}
-	if work > maxGrowth*last { // too far to predict, so play a turn that is cheap to discard
-		work = min(maxGrowth*last, work/(maxGrowth/2))
-	}
-	// The estimates of a situation divide its rounds among them, so each may have all that are allowed.
-	work = min(work, mostEstimates*float64(c.cfg.MaxRounds))
-	if biased = biased && work > 1.5*last; !biased && b.Rounds >= c.cfg.MaxRounds {
-		return false
-	}
-	if b.TooLarge = float64(m.Steps)+float64(m.Steps-m.Before)*min(work/last, 4) > float64(j.maxSamplingSteps()); b.TooLarge {
-		return false
-	}
-	size := max(2*c.unseen(j.s), rounds(work/16))
-	if !biased {
-		size = min(max(size, b.Rounds), c.cfg.MaxRounds-b.Rounds)
-	}
-	// The effort would never grow if the work were spread over more openings than a sample can hold.
-	most := min(b.mostOpenings(), cmp.Or(m.Full, math.MaxUint64))
-	m.Size = min(size, rounds(work), c.cfg.MaxRounds, most)
-	if !biased && m.Size == most {
-		work = max(last, float64(m.Size))
-	}
-	if m.Effort = work / float64(m.Size); biased {
-		j.restartBound()
-	}
-	return true
 }

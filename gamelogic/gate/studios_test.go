@@ -90,3 +90,14 @@ func TestCheck_CountlessDecisionsNeedReview(t *testing.T) {
 	}
 	reportsSay(t, r, "may return up to 4.0000", "too many decision states")
 }
+
+// Twelve coins make 39,209 states. In the generous game, coin 2 wins the largest jackpot after coin 7.
+func TestLongCheck_MatchThreeGetsAVerdict(t *testing.T) {
+	tier.Long(t)
+	honest, generous := studioGame(t, "coins", "0.02"), fromFiles(t, "studios/coins-over", "studios/coins-over", "0.02")
+	honest.MaxLeaves, generous.MaxLeaves = gate.DefaultMaxLeaves, gate.DefaultMaxLeaves
+	if r := run(t, honest); !r.Passed() {
+		t.Errorf("the honest game is %s: %+v and %+v", r.Verdict, r.Failures(), r.Open())
+	}
+	fails(t, run(t, generous), "player-edge", "gain most are pick 2 after `{\"v\":1,\"shows\":[7,")
+}

@@ -3,6 +3,7 @@ package strategy
 import (
 	"bytes"
 	"context"
+	"crypto/sha256"
 	"encoding/binary"
 	"fmt"
 	"maps"
@@ -49,7 +50,10 @@ type Sample struct {
 }
 
 // Situation is a first decision with the number of rounds that reached it.
-type Situation struct{ proof.Start }
+type Situation struct {
+	proof.Start
+	ID [sha256.Size]byte // the same in every sample
+}
 
 // Hides reports whether the situations may tell more than a player can know, given the draws that were
 // treated as hidden.
@@ -214,7 +218,7 @@ func (p *opener) record(offered []string, shown string, counts map[string]map[in
 	}
 	s := p.sample.Situations[string(key)]
 	if s == nil {
-		s = &Situation{proof.Start{Situation: proof.Situation{Offered: offered, States: map[string]*big.Rat{}}, Shown: shown}}
+		s = &Situation{proof.Start{Situation: proof.Situation{Offered: offered, States: map[string]*big.Rat{}}, Shown: shown}, sha256.Sum256(key)}
 		for state, sequences := range counts {
 			s.States[state] = new(big.Rat)
 			for oneIn, n := range sequences {
