@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/internal/chaos/continents"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
@@ -98,6 +99,30 @@ func TestLong_ContinentsCatchUp(t *testing.T) {
 	})
 }
 
+// logFailover logs when the stages of a failover end, in one of the lost member's shards.
+func (w *world) logFailover(lost int) {
+	name, began := w.Members()[lost].Name, time.Now()
+	var seq uint64
+	await := func(done func(node string, s *edgereelv1.ShardStatus) bool) time.Duration {
+		for ; time.Since(began) < 3*time.Second; <-time.After(20 * time.Millisecond) {
+			for _, status := range w.Statuses() {
+				for _, s := range status.GetShards() {
+					if status.GetNode() != name && s.GetShard() == uint32(lost+1) && done(status.GetNode(), s) {
+						seq = s.GetShardSeq()
+						return time.Since(began)
+					}
+				}
+			}
+		}
+		w.t.Fatal("the shard did not recover within 3 s")
+		return 0
+	}
+	w.t.Logf("detected after %s, elected after %s, first commit after %s",
+		await(func(_ string, s *edgereelv1.ShardStatus) bool { return s.GetLeader() != name }),
+		await(func(node string, s *edgereelv1.ShardStatus) bool { return s.GetLeader() == node }),
+		await(func(_ string, s *edgereelv1.ShardStatus) bool { return s.GetShardSeq() > seq }))
+}
+
 // The interval is so short that over a quarter of the lost region's steps span the failover.
 func TestLong_ContinentsFailover(t *testing.T) {
 	tier.Long(t)
@@ -105,11 +130,11 @@ func TestLong_ContinentsFailover(t *testing.T) {
 		withThreeSeeds(t, region, func(w *world) {
 			w.perClient = 1
 			w.offer(200)
-			<-time.After(3 * time.Second)
+			w.measureFor("three regions", 3*time.Second)
 			m := w.measure("failover", func() {
 				over := time.After(4 * time.Second)
 				w.Network().Down(w.Members()[lost].Name)
-				w.t.Logf("elected after %s", w.until("the shards have new leaders", 3*time.Second, func() bool { return w.Leader(uint32(lost+1)) != lost && w.Leader(uint32(lost+1)) >= 0 }))
+				w.logFailover(lost)
 				<-over
 			})
 			if after := w.measureFor("afterwards", 3*time.Second); max(m.p99, after.p99) > 3*time.Second {
