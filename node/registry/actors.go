@@ -26,10 +26,7 @@ func (e *editing) checkSecondSubject(r *Release) *Refusal {
 		return unnamedActor()
 	}
 	approver, authenticated := subjectOf(e.op.Actor), false
-	for _, step := range r.History {
-		if step.Phase != Draft {
-			continue
-		}
+	for _, step := range e.pushes(r) {
 		if authenticated = step.Actor != ""; Verified(step.Actor, approver) || !authenticated && samePerson(step.Person, approver) {
 			return refuse(CodeSamePerson, "Let somebody else approve it with their own token.", "%s pushed %s %s and cannot approve it", approver, r.Game, r.Version)
 		}

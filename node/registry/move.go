@@ -94,7 +94,7 @@ func (e *editing) approve(r *Release) *Refusal {
 		if refusal := e.checkSecondSubject(r); refusal != nil {
 			return refusal
 		}
-	} else if samePerson(r.Pusher, e.op.Person) || e.rules >= 2 && pushed(r, e.op.Person) {
+	} else if samePerson(r.Pusher, e.op.Person) || e.rules >= 2 && e.pushed(r, e.op.Person) {
 		return refuse(CodeSamePerson, "Let somebody else approve it.", "%s pushed %s %s and cannot approve it", e.op.Person, r.Game, r.Version)
 	}
 	if refusal := e.checkAcceptance(r); refusal != nil {
@@ -114,10 +114,21 @@ func (e *editing) approve(r *Release) *Refusal {
 //
 // Spaces are normalised for the comparison, because older builds recorded names
 // exactly as typed.
-func pushed(r *Release, person string) bool {
-	return slices.ContainsFunc(r.History, func(s Step) bool {
-		return s.Phase == Draft && samePerson(singleSpaced(s.Person), singleSpaced(person))
-	})
+func (e *editing) pushed(r *Release, person string) bool {
+	return slices.ContainsFunc(e.pushes(r), func(s Step) bool { return samePerson(singleSpaced(s.Person), singleSpaced(person)) })
+}
+
+// pushes returns the pushes whose authors cannot approve r, ending with its own latest one. Files
+// that are pushed again can become another revision, so all revisions with the same files count.
+func (s *State) pushes(r *Release) (steps []Step) {
+	if r.Revises() != "" {
+		for _, x := range s.Release(r.Game, r.Revises()).Revisions {
+			if x.Version != r.Version && x.ParSheet == r.ParSheet && x.FrontEnd == r.FrontEnd {
+				steps = append(steps, x.History...)
+			}
+		}
+	}
+	return slices.DeleteFunc(append(steps, r.History...), func(step Step) bool { return step.Phase != Draft })
 }
 
 // singleSpaced collapses each run of white space to one space. It uses a fixed list of

@@ -27,6 +27,11 @@ func moveRevision(number int, to registry.Phase) registry.Op {
 	return op
 }
 
+func withActor(actor string, op registry.Op) registry.Op {
+	op.Actor = actor
+	return op
+}
+
 func deskWithLiveRelease(t *testing.T) *desk {
 	t.Helper()
 	d := newDesk()
@@ -93,11 +98,7 @@ func TestRevision_ChangesOnlyWhatPlayersSee(t *testing.T) {
 
 func TestRevision_NeedsASecondPersonAndAnActiveKey(t *testing.T) {
 	d := deskWithLiveRelease(t)
-	by := func(actor string, op registry.Op) registry.Op {
-		op.Actor = actor
-		return op
-	}
-	d.must(t, "cleo", by("acme/cleo", revise(11, "a new figure")))
+	d.must(t, "cleo", withActor("acme/cleo", revise(11, "a new figure")))
 	d.refused(t, "dan", revise(11), registry.CodeVersionExists)
 	d.refused(t, "ben", moveRevision(1, registry.Live), registry.CodeWrongState)
 	d.refused(t, "ben", moveRevision(2, registry.Approved), registry.CodeUnknownVersion)
@@ -107,12 +108,12 @@ func TestRevision_NeedsASecondPersonAndAnActiveKey(t *testing.T) {
 	d.refused(t, "Cleo", approval, registry.CodeSamePerson)
 	d.must(t, "root", registry.Op{RequireTokens: &registry.RequireTokens{}})
 	d.refused(t, "ann", revise(12), registry.CodeSamePerson)
-	d.refused(t, "ben", by("cleo", approval), registry.CodeSamePerson)
-	d.must(t, "ben", by("ben", approval))
+	d.refused(t, "ben", withActor("cleo", approval), registry.CodeSamePerson)
+	d.must(t, "ben", withActor("ben", approval))
 	d.refused(t, "ben", moveRevision(1, registry.Canary), registry.CodeWrongState)
 	d.must(t, "root", registry.Op{RevokeKey: &registry.RevokeKey{Studio: "acme", KeyID: registry.KeyID(key(1))}})
 	d.refused(t, "ben", moveRevision(1, registry.Live), registry.CodeKeyRevoked)
-	d.refused(t, "ann", by("acme/ann", revise(12)), registry.CodeKeyRevoked)
+	d.refused(t, "ann", withActor("acme/ann", revise(12)), registry.CodeKeyRevoked)
 }
 
 func TestRevision_LimitsUnapprovedFiles(t *testing.T) {
@@ -152,4 +153,19 @@ func TestRevision_RaisesTheRulesOnceEveryVoterAllowsIt(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestRevision_NoPusherOfTheSameFilesApproves(t *testing.T) {
+	for _, byToken := range []bool{false, true} {
+		d := deskWithLiveRelease(t)
+		if byToken {
+			d.must(t, "root", registry.Op{RequireTokens: &registry.RequireTokens{}})
+		}
+		d.must(t, "cleo", withActor("cleo", revise(11)))
+		d.must(t, "cleo", withActor("cleo", moveRevision(1, registry.Rejected)))
+		d.must(t, "dan", withActor("dan", revise(11)))
+		d.must(t, "ben", withActor("ben", revise(12)))
+		d.refused(t, "cleo", withActor("cleo", moveRevision(2, registry.Approved)), registry.CodeSamePerson)
+		d.must(t, "ben", withActor("ben", moveRevision(2, registry.Approved)))
+	}
 }

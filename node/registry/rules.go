@@ -159,8 +159,8 @@ func (s *State) asRecorded(op *Op) string {
 		return op.Person
 	}
 	if r := s.ReleaseOrRevision(op.Move.Game, op.Move.Version); r != nil {
-		for _, step := range r.History {
-			if step.Phase == Draft && person.Same(step.Person, op.Person) {
+		for _, step := range s.pushes(r) {
+			if person.Same(step.Person, op.Person) {
 				return step.Person
 			}
 		}
