@@ -35,15 +35,8 @@ func OpenPoints(approved, revised *Rules, modes []gamelogic.Mode) (open []string
 		}
 	}
 	for _, tag := range slices.Sorted(maps.Keys(revised.Languages)) {
-		// Figures are counted, so that a changed one cannot hide behind another of the same value.
-		unused := map[string]int{}
-		for _, figure := range approved.Languages[approved.closest(tag)].figures() {
-			unused[figure]++
-		}
-		for _, figure := range revised.Languages[tag].figures() {
-			if unused[figure]--; unused[figure] < 0 && !slices.ContainsFunc(modes, func(m gamelogic.Mode) bool { return confirms(m, figure) }) {
-				unconfirmed = append(unconfirmed, figure+" in "+tag)
-			}
+		for _, figure := range unconfirmedFigures(approved.Languages[approved.closest(tag)], revised.Languages[tag], modes) {
+			unconfirmed = append(unconfirmed, figure+" in "+tag)
 		}
 	}
 	if len(removed) > 0 {
@@ -56,6 +49,30 @@ func OpenPoints(approved, revised *Rules, modes []gamelogic.Mode) (open []string
 		open = append(open, "the rules have new figures that the report does not confirm: "+shortList(slices.Compact(unconfirmed)))
 	}
 	return open
+}
+
+// unconfirmedFigures returns the figures that the revised texts add, except those of the modes. If
+// a figure has also disappeared, it returns all, because a prize may have become the maximum win.
+func unconfirmedFigures(approved, revised Texts, modes []gamelogic.Mode) (added []string) {
+	confirmed := func(figure string) bool {
+		return slices.ContainsFunc(modes, func(m gamelogic.Mode) bool { return confirms(m, figure) })
+	}
+	// Figures are counted, so that a changed one cannot hide behind another of the same value.
+	unused := map[string]int{}
+	for _, figure := range approved.figures() {
+		unused[figure]++
+	}
+	for _, figure := range revised.figures() {
+		if unused[figure]--; unused[figure] < 0 {
+			added = append(added, figure)
+		}
+	}
+	for figure, count := range unused {
+		if count > 0 && !confirmed(figure) {
+			return added
+		}
+	}
+	return slices.DeleteFunc(added, confirmed)
 }
 
 // figures returns the numbers in all texts, sorted, in a form such as 5000, 2.5 or 96.5%.
