@@ -287,7 +287,8 @@ func TestPrune_MisdatedSnapshots(t *testing.T) {
 			must(t, err)
 		}
 		must(t, f.Prune(t.Context(), 9, 93*dayMS, 100*dayMS))
-		for range f.Manifests(t.Context(), KindSnapshot, 9) {
+		for _, err := range f.Manifests(t.Context(), KindSnapshot, 9) {
+			must(t, err)
 			kept++
 		}
 		if kept != test.kept {
