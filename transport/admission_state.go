@@ -43,7 +43,9 @@ func (v *voterProcesses) snapshot() processState {
 	p := v.current
 	for _, c := range v.conns {
 		err := c.Err()
-		p.exited = p.exited || showsExit(err)
+		// The dialer times out first, so after a short outage a running process resets the
+		// connections that it dialed.
+		p.exited = p.exited || showsShutdown(err) || c.dialed() && showsExit(err)
 		p.open = p.open || err == nil
 		p.connected = p.connected || err == nil && c.dialed()
 	}

@@ -29,6 +29,13 @@ type testProcess struct {
 
 // start runs a process. Without an ID, it does not name itself, like one of v0.5.0.
 func (w *admissionWorld) start(node, host, id string) *testProcess {
+	p := w.open(node, host, id)
+	run(w.t, p.endpoint)
+	return p
+}
+
+// open starts a process that completes handshakes, but does not serve them yet.
+func (w *admissionWorld) open(node, host, id string) *testProcess {
 	socket, err := w.network.ListenPacket(host, 1)
 	if err != nil {
 		w.t.Fatal(err)
@@ -48,7 +55,6 @@ func (w *admissionWorld) start(node, host, id string) *testProcess {
 	for _, alpn := range MeshALPNs() {
 		p.endpoint.Handle(alpn, func(ctx context.Context, _ *Conn) { <-ctx.Done() })
 	}
-	run(w.t, p.endpoint)
 	return p
 }
 
@@ -86,6 +92,24 @@ func (w *admissionWorld) displace(alpn string) {
 	w.network.Up("x")
 }
 
+// resetAfterOutage makes the running original reset a connection that it gave up in a short outage.
+func (w *admissionWorld) resetAfterOutage() {
+	stale := w.judge.endpoint.newestInbound("x", ALPNRPC)
+	w.network.Down("x")
+	pass(2 * time.Second)
+	w.network.Up("x")
+	w.admits(w.original, ALPNRPC)
+	if _, err := w.judge.mesh.Conn(w.t.Context(), "x", ALPNRPC); err != nil {
+		w.t.Fatal(err)
+	}
+	if err := stale.SendDatagram(make([]byte, 100)); err != nil {
+		w.t.Fatal(err)
+	}
+	if <-stale.Done(); !showsExit(stale.Err()) {
+		w.t.Fatalf("the connection ended with %v, want a reset", stale.Err())
+	}
+}
+
 func TestAdmission_OneProcessOfAVoter(t *testing.T) {
 	for name, test := range map[string]func(*admissionWorld){
 		"a copy is refused and named": func(w *admissionWorld) {
@@ -109,6 +133,26 @@ func TestAdmission_OneProcessOfAVoter(t *testing.T) {
 			w.network.Down("x")
 			w.original.endpoint.Close()
 			w.admits(w.start("x", "x", "second"), ALPNRaft)
+		},
+		"a short outage is no exit": func(w *admissionWorld) {
+			w.resetAfterOutage()
+			if !w.judge.mesh.ObjectsTo("x", "second") {
+				w.t.Error("the judge does not object to a copy of the connected original")
+			}
+			w.displace(ALPNRPC)
+		},
+		"a move while the peer is starting": func(w *admissionWorld) {
+			w.judge.endpoint.Close()
+			judge, earlier := w.open("judge", "judge", "restarted"), w.start("x", "elsewhere", "earlier")
+			w.refuses(earlier, nil)
+			earlier.endpoint.Close()
+			pass(time.Second)
+			run(w.t, judge.endpoint)
+			pass(time.Second)
+			if len(judge.copies) > 0 {
+				w.t.Errorf("the process that has exited is reported as a copy at %s", <-judge.copies)
+			}
+			w.admits(w.original, ALPNRaft)
 		},
 		"a move after a shutdown": func(w *admissionWorld) {
 			w.original.endpoint.Close()

@@ -52,6 +52,9 @@ func readProcessInfo(r io.Reader) (processInfo, error) {
 // greet judges the process that has dialed a mesh connection, and accepts it. It returns false
 // if the connection must not be served.
 func (c *Conn) greet() bool {
+	if c.Err() != nil { // it waited for Run, and its process may have been replaced since
+		return false
+	}
 	e, name := c.endpoint, c.quic.ConnectionState().TLS.ServerName
 	if name == probeServerName {
 		if c.sayAccepted() == nil {

@@ -70,8 +70,12 @@ func (g *exitEvidence) ended(node string, cause error) {
 
 func showsExit(cause error) bool {
 	var reset *quic.StatelessResetError
-	var closed *quic.ApplicationError
-	return errors.As(cause, &reset) || errors.As(cause, &closed) && closed.Remote && closed.ErrorCode == codeClosing
+	return errors.As(cause, &reset) || showsShutdown(cause)
+}
+
+func showsShutdown(cause error) bool {
+	closed, ok := errors.AsType[*quic.ApplicationError](cause)
+	return ok && closed.Remote && closed.ErrorCode == codeClosing
 }
 
 func (g *exitEvidence) note(node string) {
