@@ -80,6 +80,10 @@ func (c *cluster) access() {
 			c.fail("clock of "+n.Name, "most nodes accept the token, but "+n.Silence.Says, "fix time synchronization (NTP) on its host")
 			continue
 		}
+		if n.Silence.Busy {
+			c.fail("traffic limits", n.Name+": "+n.Silence.Says, n.Silence.Do)
+			continue
+		}
 		if n.Silence.Ours {
 			c.fail("cluster file", n.Name+": "+n.Silence.Says, n.Silence.Do)
 			return

@@ -286,6 +286,15 @@ func TestDiagnose_UnreachableVoter(t *testing.T) {
 	}
 }
 
+func TestDiagnose_LimitIsNotBlamedOnTheToken(t *testing.T) {
+	for _, code := range []string{"overloaded", "rate_limited"} {
+		c := cluster{nodes: []Node{{Silence: whySilent(t.Context(), "", nil, &client.Error{Effect: client.NotAppliedRetryable, Code: code})}}}
+		if c.access(); len(c.found) != 1 || c.found[0].Check != "traffic limits" || strings.Contains(c.found[0].Do, "token") {
+			t.Errorf("%s: %+v", code, c.found)
+		}
+	}
+}
+
 func TestDiagnose_RefusedCopy(t *testing.T) {
 	nodes := healthy(t)
 	for i := range 2 {

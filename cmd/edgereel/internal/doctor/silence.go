@@ -18,8 +18,10 @@ import (
 // Silence describes why a node returned no status (Says) and how to fix that (Do).
 type Silence struct {
 	Says, Do string
-	// Ours means that the cause is the token or CA in the caller's cluster file.
+	// Ours means that the cause is the token or CA in the caller's cluster file, or Busy.
 	Ours bool
+	// Busy means that the node runs, but a traffic limit refuses the caller.
+	Busy bool
 	// ByTime means that the node rejected the access token as expired or not yet
 	// valid.
 	ByTime bool
@@ -29,13 +31,18 @@ type Silence struct {
 // whySilent tries a TCP connection and a TLS handshake. That distinguishes an
 // unreachable host, a stopped process and an invalid certificate.
 func whySilent(ctx context.Context, address string, roots *x509.CertPool, failed error) Silence {
+	code := client.CodeOf(failed)
 	switch {
 	case errors.Is(failed, admin.ErrNoAddress), errors.Is(failed, admin.ErrDead):
 		return Silence{Says: failed.Error(), Do: "start it; if its host is lost, see `edgereel cluster invite --help`"}
 	case errors.Is(failed, admin.ErrOtherNode):
 		return Silence{Says: failed.Error(), Do: "give it an address of its own in the cluster file"}
-	}
-	if code := client.CodeOf(failed); admin.IsRejection(failed) {
+	case code == "overloaded", code == "rate_limited":
+		return Silence{
+			Says: "it runs, but could not be checked: " + failed.Error(), Ours: true, Busy: true,
+			Do: "try again later or from another address, or raise the limit in node.yaml and reload; see docs/reference/traffic.md",
+		}
+	case admin.IsRejection(failed):
 		return Silence{
 			Says: "it rejects the request: " + failed.Error(), Do: "issue a new token with `edgereel cluster issue-token`, and write it to the cluster file with --into",
 			Ours: true, ByTime: code == "token_expired" || code == "token_not_yet_valid",
