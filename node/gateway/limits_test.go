@@ -58,7 +58,7 @@ func TestLimits_StaleReadsAloneMakeAStandby(t *testing.T) {
 		for i, c := range []struct {
 			after          time.Duration
 			stale, standby bool
-		}{{0, true, false}, {time.Minute, true, true}, {time.Minute, false, false}, {time.Second, true, false}} {
+		}{{0, true, false}, {time.Minute, true, true}, {time.Minute, false, false}, {time.Minute, true, false}, {2 * time.Minute, true, true}} {
 			<-time.After(c.after)
 			d.post(t, "PlayerService/GetWallet", d.player(t), fmt.Sprintf(`{"wallet":%q,"stale":%t}`, euWallet, c.stale))
 			if err := limit.Check(peer); (err == nil) != c.standby {

@@ -8,9 +8,13 @@ import (
 	"time"
 )
 
-// standbyAfter is how long an HTTP connection must have carried only probes to become a standby.
-// Clients also probe the node that they play on.
-const standbyAfter = 10 * time.Second
+const (
+	// newFor is the time in which a new connection's client chooses its node.
+	newFor = 10 * time.Second
+	// usedFor is how long any request but a probe keeps a connection in use. It is the server's idle
+	// timeout, so a player who pauses never loses their place sooner because of a probe.
+	usedFor = 2 * time.Minute
+)
 
 type (
 	connectionKey struct{}
@@ -22,15 +26,15 @@ type (
 type httpConnection struct {
 	slot *Slot
 
-	mu       sync.Mutex
-	inFlight int
-	usedAt   time.Time
-	standby  bool
+	mu        sync.Mutex
+	inFlight  int
+	usedUntil time.Time
+	standby   bool
 }
 
 // WithSlot returns the context for the requests of the HTTP connection that holds slot.
 func WithSlot(ctx context.Context, slot *Slot) context.Context {
-	return context.WithValue(ctx, connectionKey{}, &httpConnection{slot: slot, usedAt: time.Now()})
+	return context.WithValue(ctx, connectionKey{}, &httpConnection{slot: slot, usedUntil: time.Now().Add(newFor)})
 }
 
 // MarkProbe records that the request of ctx is of the kind that keeps a standby open.
@@ -66,9 +70,9 @@ func (c *httpConnection) end(probe bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.inFlight--; !probe {
-		c.usedAt = time.Now()
+		c.usedUntil = time.Now().Add(usedFor)
 	}
-	c.setStandby(c.inFlight == 0 && time.Since(c.usedAt) >= standbyAfter)
+	c.setStandby(c.inFlight == 0 && time.Now().After(c.usedUntil))
 }
 
 func (c *httpConnection) setStandby(standby bool) {
