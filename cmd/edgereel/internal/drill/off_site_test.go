@@ -46,7 +46,7 @@ func TestOffSite_RestoresToTheLastCompletePoint(t *testing.T) {
 			l.await(t, "prod")
 		}
 		offSite, remote := l, t.TempDir()
-		offSite.target = filepath.Join(remote, "edgereel")
+		offSite.target = filepath.Join(remote, "backups")
 		syncByTheGuide(t, rclone, l.target, remote)
 		listedMS := time.Now().UnixMilli()
 		c.deposit(l.wallets[anna], "card-5", 100)
