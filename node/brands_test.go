@@ -63,12 +63,15 @@ func (c *brandCluster) novaToken(t *testing.T) string {
 		&edgereelv1.IssueTokenRequest{Holder: "nova", Roles: []string{token.RoleOperator}, TtlSeconds: 3600}).GetToken()
 }
 
-// awaitProfile waits until both shards and the edge have the same profile, and returns it.
+// awaitProfile waits until both shards and every node's copy of the registry have the same profile, and returns it.
 func (c *brandCluster) awaitProfile(t *testing.T, operator string) *wallet.Operator {
 	t.Helper()
 	return eventually(t, "one profile everywhere", func(context.Context) (want *wallet.Operator, err error) {
 		want = c.nodes[brandEdge].Registry().State().Operator(operator)
 		for i := range uint32(2) {
+			if held := c.nodes[i].Registry().State().Operator(operator); held.Revision() != want.Revision() {
+				err = fmt.Errorf("node %d is at revision %d, and the edge at %d", i, held.Revision(), want.Revision())
+			}
 			c.nodes[i].Group(i + 1).View(func(s *wallet.Shard) {
 				if held, _ := s.OperatorProfile(operator); want == nil || !slices.Equal(wallet.EncodeOp(&held), wallet.EncodeOp(want)) {
 					err = fmt.Errorf("shard %d is at revision %d, and the edge at %d", i+1, held.Revision(), want.Revision())
