@@ -62,6 +62,6 @@ func (g *Gateway) callersWallet(ctx context.Context) *edgereelv1.Wallet {
 	}
 	ctx, cancel := context.WithTimeout(ctx, gameDetailsTimeout/2)
 	defer cancel()
-	res, _ := (&players{g}).GetWallet(ctx, &edgereelv1.GetWalletRequest{Wallet: id, Stale: true})
+	res, _ := (&players{g}).readWallet(ctx, &edgereelv1.GetWalletRequest{Wallet: id, Stale: true})
 	return res.GetWallet()
 }

@@ -35,9 +35,15 @@ type Mode struct {
 }
 
 func (p *players) GetWallet(ctx context.Context, req *edgereelv1.GetWalletRequest) (*edgereelv1.GetWalletResponse, error) {
-	res := &edgereelv1.GetWalletResponse{}
 	if req.GetStale() {
 		connlimit.MarkProbe(ctx)
+	}
+	return p.readWallet(ctx, req)
+}
+
+func (p *players) readWallet(ctx context.Context, req *edgereelv1.GetWalletRequest) (*edgereelv1.GetWalletResponse, error) {
+	res := &edgereelv1.GetWalletResponse{}
+	if req.GetStale() {
 		if w, pos := p.stale(admitted(ctx).principal, req.GetWallet()); w != nil {
 			hideOtherGames(admitted(ctx).principal, w)
 			return &edgereelv1.GetWalletResponse{Wallet: w, Position: pos, Stale: true}, nil
