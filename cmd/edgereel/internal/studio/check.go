@@ -75,8 +75,9 @@ func (k *Check) Do(ctx context.Context, out io.Writer, p *Progress) error {
 			return fmt.Errorf("read the PAR sheet: %w", err)
 		}
 	}
-	repeat := repeater{k.Module, k.JSON}
-	if k.Temporary {
+	// People compare saved reports, so those must not depend on local paths.
+	repeat := repeater{k.Module, k.JSON || k.Report != ""}
+	if k.Temporary || repeat.json {
 		repeat.module = "game.wasm"
 	}
 	cfg.Budget, cfg.Repeat = k.Budget, repeat.command
