@@ -37,7 +37,7 @@ type tableTrial struct {
 }
 
 func TestLargeTable(t *testing.T) {
-	tier.CI(t)
+	tier.Long(t)
 	tryTable(t, 40)
 }
 

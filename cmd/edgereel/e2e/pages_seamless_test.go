@@ -105,7 +105,7 @@ func (c *cluster) connectPageCasino(t *testing.T) string {
 // TestPages_Seamless covers the play page, the console and the reports of a brand that keeps its
 // players' balances.
 func TestPages_Seamless(t *testing.T) {
-	tier.CI(t)
+	tier.Long(t)
 	run := pageTests(t)
 	c := startCluster(t, t.TempDir())
 	eventually(t, time.Minute, text("the ledger version is not active"), func() bool { return c.risen() >= len(c.file.Nodes) })

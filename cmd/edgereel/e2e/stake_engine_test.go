@@ -49,7 +49,7 @@ func stakePublication(t *testing.T) string {
 // TestPages_StakeEngine follows docs/reference/game-releases.md#stake-engine-games. It plays a table that holds wins and
 // one that does not, on a cluster and in a preview.
 func TestPages_StakeEngine(t *testing.T) {
-	tier.CI(t)
+	tier.Long(t)
 	run := pageTests(t)
 	frontEnd, err := filepath.Abs("testdata/stake-engine")
 	if err != nil {
