@@ -24,6 +24,13 @@ func (n *NodeCaller) SwitchDraws(ctx context.Context, algorithm uint32) error {
 	return err
 }
 
+// SwitchCaps is like [NodeCaller.SwitchDraws], for the rule that decides capped jackpot tiers.
+func (n *NodeCaller) SwitchCaps(ctx context.Context, rule uint32) error {
+	request := &edgereelv1.HoldRequest{CapRule: &rule}
+	_, err := invoke(ctx, &n.handle, oneAttempt("switch caps"), (*node).Hold, request)
+	return err
+}
+
 // Telemetry returns the node's metrics and recent events.
 func (n *NodeCaller) Telemetry(ctx context.Context) (*edgereelv1.GetTelemetryResponse, error) {
 	request := &edgereelv1.GetTelemetryRequest{}

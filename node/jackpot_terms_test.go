@@ -69,7 +69,7 @@ func TestJackpotTerms_BestPlayStaysWithinTheStake(t *testing.T) {
 
 		pool.Tiers = []*edgereelv1.JackpotTier{{Name: "capped", RatePpm: 10_000, SeedMinor: 1000, CapMinor: 100_000}}
 		warnings := strings.Join(returns(t, "", set, pools.Set(pool)).GetWarnings(), "\n")
-		for _, want := range []string{"near its cap", "gold/grand has ended", "only the first 990.00 EUR", "harbor-lines, which the operator does not offer"} {
+		for _, want := range []string{"near its cap", "gold/grand has ended", "only the first 49500.00 EUR", "harbor-lines, which the operator does not offer"} {
 			if !strings.Contains(warnings, want) {
 				t.Errorf("want %q in the warnings:\n%s", want, warnings)
 			}

@@ -347,30 +347,6 @@ func TestJackpot_FreeAndDemoRoundsTakeNoPart(t *testing.T) {
 	})
 }
 
-func TestJackpot_DropsByItsCap(t *testing.T) {
-	withPots(t, registryApart, func(c *potCluster) {
-		const capMinor = 100 + pools.SeedMinor // so that every round makes a claim
-		gold := certainGold()
-		gold.Tiers[0].OddsMinor, gold.Tiers[0].CapMinor = 0, capMinor
-		c.setPools("acme", gold)
-		c.fund("acme", 130)
-		p := c.newPlayer("acme", "us-east", tableGame)
-		p.awaitShown(capMinor, false)
-		p.wins(p.next(), capMinor)
-		fundMinor := int64(31)
-		for range 120 {
-			fundMinor++
-			switch res := p.spin(); {
-			case res.GetJackpot().GetPrizeMinor() == pools.SeedMinor+fundMinor:
-				fundMinor = 0
-			case res.GetJackpot() != nil || res.GetRoundOpen() || fundMinor == 100:
-				c.Fatalf("with %d in the pot, the round is {%v}", fundMinor, res)
-			}
-		}
-		c.awaitAccount(251, 251-fundMinor)
-	})
-}
-
 func TestJackpot_HugePrizeInARoundOfSeveralSteps(t *testing.T) {
 	tier.CI(t)
 	const game, costMinor, hugeMinor = "comet-spins", 7500, 1e12

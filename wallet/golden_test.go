@@ -18,7 +18,17 @@ var update = flag.Bool("update", false, "write golden files and histories instea
 
 // samples is one operation of each kind with every field set.
 func samples() []wallet.Op {
-	return slices.Concat(samplesV1(), samplesV2(), samplesV3(), samplesV5(), samplesV6(), samplesV7(), samplesSeamless(), samplesErasure(), samplesKeyFiles(), samplesV8())
+	return slices.Concat(samplesV1(), samplesV2(), samplesV3(), samplesV5(), samplesV6(), samplesV7(), samplesSeamless(), samplesErasure(), samplesKeyFiles(), samplesV8(), samplesV9())
+}
+
+// samplesV9 are operations with the parts that version 9 added.
+func samplesV9() []wallet.Op {
+	ops, pool, reading := samplesV8(), cappedPool(), wallet.PotReading{OthersMinor: 800, SpentMinor: 4, Wins: 1}
+	profile, play, pay := ops[0].(*wallet.Operator), ops[2].(*wallet.Play), ops[3].(*wallet.PayJackpot)
+	pool.DisplayNames = []string{"", "Relâmpago"}
+	profile.Settings.Jackpots, pay.Reading = []wallet.JackpotPool{pool}, reading
+	play.Jackpot = wallet.JackpotDraw{Terms: pool.Terms(), Tier: mini, Roll: 1, Capped: wallet.CappedDraw{Tier: grand, DropsAtMinor: 1500}}
+	return []wallet.Op{profile, play, pay, &wallet.ReadPots{Meta: personal("bob"), Pots: []wallet.KnownPot{{Pot: grandPot, Reading: reading}}}}
 }
 
 // samplesV8 are operations with the parts that version 8 added.

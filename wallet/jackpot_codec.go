@@ -3,9 +3,10 @@ package wallet
 import (
 	"encoding/binary"
 	"fmt"
+	"slices"
 )
 
-// JackpotTerms is the encoding of a pool's id and tiers. Every draw records it, so that an auditor
+// JackpotTerms is the encoding of a pool's id, tiers and cap rule. Every draw records it, so that an auditor
 // needs no other record to repeat the draw.
 type JackpotTerms string
 
@@ -14,13 +15,16 @@ const maxTermsBytes = 256
 
 // Terms returns what a draw records about the pool.
 func (p *JackpotPool) Terms() JackpotTerms {
-	return JackpotTerms(p.appendTerms(make([]byte, 0, maxTermsBytes)))
+	return JackpotTerms(p.appendDrawTerms(make([]byte, 0, maxTermsBytes)))
 }
 
 // Pool decodes and validates the terms. The pool has only an ID and Tiers.
 func (t JackpotTerms) Pool() (*JackpotPool, error) {
 	r := &reader{b: []byte(t)}
 	p := decodeTerms(r)
+	if r.tagged(CapRuleShard) {
+		p.CapRule = CapRuleShard
+	}
 	if err := r.done(); err != nil {
 		return nil, fmt.Errorf("decode a jackpot's terms: %w", err)
 	}
@@ -28,6 +32,13 @@ func (t JackpotTerms) Pool() (*JackpotPool, error) {
 		return nil, err
 	}
 	return &p, nil
+}
+
+func (p *JackpotPool) appendDrawTerms(b []byte) []byte {
+	if b = p.appendTerms(b); p.CapRule != 0 {
+		b = append(b, p.CapRule)
+	}
+	return b
 }
 
 func (p *JackpotPool) appendTerms(b []byte) []byte {
@@ -68,6 +79,31 @@ func decodePool(r *reader) JackpotPool {
 	return p
 }
 
+func (o *OperatorSettings) hasPoolOptions() bool {
+	return slices.ContainsFunc(o.Jackpots, func(p JackpotPool) bool { return p.CapRule != 0 || p.DisplayNames != nil })
+}
+
+func (o *OperatorSettings) encodePoolOptions(w *writer) {
+	if !o.hasPoolOptions() {
+		return
+	}
+	w.byte(tagPoolOptions)
+	for _, p := range o.Jackpots {
+		w.byte(p.CapRule)
+		encodeEach(w, p.DisplayNames, (*writer).string)
+	}
+}
+
+func (o *OperatorSettings) decodePoolOptions(r *reader) {
+	if !r.tagged(tagPoolOptions) {
+		return
+	}
+	for i := range o.Jackpots {
+		o.Jackpots[i].CapRule, o.Jackpots[i].DisplayNames = r.byte(), decodeEach(r, (*reader).string)
+	}
+	r.set(o.hasPoolOptions())
+}
+
 func (d *JackpotDraw) encode(w *writer) {
 	if d.isSet() {
 		w.byte(tagJackpot)
@@ -75,11 +111,20 @@ func (d *JackpotDraw) encode(w *writer) {
 		w.byte(d.Tier)
 		w.uint(d.Roll)
 	}
+	if d.Capped != (CappedDraw{}) {
+		w.byte(tagCapped)
+		w.byte(d.Capped.Tier)
+		w.int(d.Capped.DropsAtMinor)
+	}
 }
 
 func (d *JackpotDraw) decode(r *reader) {
 	if *d = (JackpotDraw{}); r.tagged(tagJackpot) {
-		*d = JackpotDraw{JackpotTerms(r.string()), r.byte(), r.uint()}
+		d.Terms, d.Tier, d.Roll = JackpotTerms(r.string()), r.byte(), r.uint()
+		if r.tagged(tagCapped) {
+			d.Capped = CappedDraw{r.byte(), r.int()}
+			r.set(d.Capped != CappedDraw{})
+		}
 		r.set(d.isSet())
 	}
 }
@@ -107,6 +152,48 @@ func (r *reader) potID() PotID { return PotID{r.string(), r.string(), r.string()
 func (w *writer) claimID(id ClaimID) { w.uint(uint64(id.Epoch)); w.uint(id.Seq) }
 
 func (r *reader) claimID() ClaimID { return ClaimID{r.uint32(), r.uint()} }
+
+func (w *writer) reading(r PotReading) { w.int(r.OthersMinor); w.int(r.SpentMinor); w.uint(r.Wins) }
+
+func (r *reader) potReading() PotReading { return PotReading{r.int(), r.int(), r.uint()} }
+
+func encodeKnownPot(w *writer, p KnownPot) { w.potID(p.Pot); w.reading(p.Reading) }
+
+func decodeKnownPot(r *reader) KnownPot { return KnownPot{r.potID(), r.potReading()} }
+
+func (s *Shard) hasCapRuleState() bool {
+	return len(s.readings) != 0 || slices.ContainsFunc(s.claims, func(c JackpotClaim) bool { return c.Capped != CappedClaim{} })
+}
+
+// encodeReadings appends the state of cap rule 2 to the head of a snapshot.
+func (s *Shard) encodeReadings(w *writer) {
+	if !s.hasCapRuleState() {
+		return
+	}
+	w.byte(tagReadings)
+	encodeEach(w, s.allReadings(), encodeKnownPot)
+	for _, c := range s.claims {
+		w.int(c.Capped.DropsAtMinor)
+		w.int(c.Capped.PotMinor)
+		w.int(c.Capped.ContributedMinor)
+	}
+}
+
+func (s *Shard) decodeReadings(r *reader) {
+	if s.version < versionCapRule || !r.tagged(tagReadings) {
+		return
+	}
+	var last PotID
+	for _, p := range decodeEach(r, decodeKnownPot) {
+		r.set(last.Compare(p.Pot) < 0 && p.Reading.valid() && p.Reading != PotReading{})
+		s.learnPot(p.Pot, p.Reading)
+		last = p.Pot
+	}
+	for i := range s.claims {
+		s.claims[i].Capped = CappedClaim{r.int(), r.int(), r.int()}
+	}
+	r.set(s.hasCapRuleState())
+}
 
 // encodePots appends the counters and claims to the head of a snapshot.
 func (s *Shard) encodePots(w *writer) {
@@ -145,7 +232,7 @@ func (s *Shard) decodePots(r *reader) {
 	}
 	r.set(len(s.pots) != 0)
 	s.claims = decodeEach(r, func(r *reader) JackpotClaim {
-		return JackpotClaim{r.claimID(), r.potID(), decodeTier(r), r.uint(), r.id(), r.uint(), r.int()}
+		return JackpotClaim{r.claimID(), r.potID(), decodeTier(r), r.uint(), r.id(), r.uint(), r.int(), CappedClaim{}}
 	})
 }
 

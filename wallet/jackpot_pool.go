@@ -5,10 +5,14 @@ import (
 	"math/bits"
 	"slices"
 	"strings"
+	"unicode/utf8"
 )
 
 // versionJackpots is the first ledger version with progressive jackpots.
 const versionJackpots = 8
+
+// versionCapRule is the first ledger version with [CapRuleShard] and the display names of tiers.
+const versionCapRule = 9
 
 // MaxPrizeMinor is the most that one jackpot win pays. Any excess stays in the pot.
 const MaxPrizeMinor = 1_000_000_000_000_000
@@ -20,7 +24,7 @@ const (
 	maxPotNameBytes = 24
 	maxSeedMinor    = MaxPrizeMinor / 10
 	maxOddsMinor    = 1_000_000_000_000_000
-	// capSteps is the mean number of claims while a pot grows from its seed to its cap.
+	// capSteps is the mean number of claims while a pot grows from its seed to its cap, under cap rule 1.
 	capSteps = 100
 	million  = 1_000_000
 )
@@ -34,6 +38,25 @@ type JackpotPool struct {
 	Games    []string
 	Paused   bool
 	Tiers    []JackpotTier
+	// CapRule is [CapRuleShard], or 0 for cap rule 1 and in a pool without a cap. DisplayNames is nil,
+	// or has an optional name for players for each tier. Both require ledger version 9.
+	CapRule      uint8
+	DisplayNames []string
+}
+
+// DisplayName returns the name that players see for a tier.
+func (p *JackpotPool) DisplayName(tier string) string {
+	for i, name := range p.DisplayNames {
+		if name != "" && p.Tiers[i].Name == tier {
+			return name
+		}
+	}
+	return tier
+}
+
+// HasCap reports whether any tier has a cap.
+func (p *JackpotPool) HasCap() bool {
+	return slices.ContainsFunc(p.Tiers, func(t JackpotTier) bool { return t.CapMinor != 0 })
 }
 
 // JackpotTier holds the terms of one pot. It has either OddsMinor or CapMinor.
@@ -49,10 +72,10 @@ type JackpotTier struct {
 	CapMinor int64 `json:"cap_minor,omitempty"`
 }
 
-// CapStepMinor returns the mean growth of a capped pot between two claims.
+// CapStepMinor returns the mean growth of a capped pot between two claims under cap rule 1.
 func (t JackpotTier) CapStepMinor() int64 { return (t.CapMinor - t.SeedMinor) / capSteps }
 
-// ClaimOddsMinor returns the mean turnover between claims. Without a cap, every claim wins.
+// ClaimOddsMinor returns the mean turnover between claims under cap rule 1. Without a cap, every claim wins.
 func (t JackpotTier) ClaimOddsMinor() int64 {
 	if t.CapMinor == 0 {
 		return t.OddsMinor
@@ -60,8 +83,22 @@ func (t JackpotTier) ClaimOddsMinor() int64 {
 	return t.CapStepMinor() * million / t.RatePPM
 }
 
-// weight returns how many of the 2^64 draws hit the tier for each minor unit of cost.
-func (t JackpotTier) weight() uint64 { return math.MaxUint64 / uint64(t.ClaimOddsMinor()) }
+// MeanOddsMinor returns the mean turnover between wins. A capped pot drops halfway on average.
+func (t JackpotTier) MeanOddsMinor() int64 {
+	if t.CapMinor == 0 {
+		return t.OddsMinor
+	}
+	return int64(mulDiv(t.span(), million/2, uint64(t.RatePPM)))
+}
+
+// weight returns how many of the 2^64 draws hit a tier for each minor unit of cost. Under cap rule
+// 2, that is the mean.
+func (p *JackpotPool) weight(t JackpotTier) uint64 {
+	if p.CapRule == CapRuleShard {
+		return math.MaxUint64 / uint64(t.MeanOddsMinor())
+	}
+	return math.MaxUint64 / uint64(t.ClaimOddsMinor())
+}
 
 // Contribution returns what a cost from [JackpotPool.CountedMinor] adds to the pot.
 func (t JackpotTier) Contribution(countedMinor int64) PotAmount {
@@ -73,7 +110,7 @@ func (t JackpotTier) Contribution(countedMinor int64) PotAmount {
 func (p *JackpotPool) MaxCostMinor() int64 {
 	var sum, carry uint64
 	for _, t := range p.Tiers {
-		if sum, carry = bits.Add64(sum, t.weight(), 0); carry != 0 {
+		if sum, carry = bits.Add64(sum, p.weight(t), 0); carry != 0 {
 			return 0
 		}
 	}
@@ -85,11 +122,15 @@ func (p *JackpotPool) CountedMinor(costMinor int64) int64 {
 	return max(0, min(costMinor, p.MaxCostMinor()))
 }
 
-// TierAt returns the tier that a uniform draw hits, counted from 1, or 0 for a miss.
+// TierAt returns the tier that a uniform draw hits, counted from 1, or 0 for a miss. Under cap
+// rule 2 it returns only uncapped tiers; see [JackpotPool.DrawAt].
 func (p *JackpotPool) TierAt(draw uint64, costMinor int64) uint8 {
+	if p.CapRule == CapRuleShard {
+		return p.DrawAt(draw, costMinor).Tier
+	}
 	counted := uint64(p.CountedMinor(costMinor))
 	for i, t := range p.Tiers {
-		width := counted * t.weight()
+		width := counted * p.weight(t)
 		if draw < width {
 			return uint8(i + 1)
 		}
@@ -151,6 +192,10 @@ func (p *JackpotPool) Check() error {
 		return p.invalid("%.16q is not a currency code", p.Currency)
 	case len(p.Games) == 0 || slices.ContainsFunc(p.Games, func(game string) bool { return !validName(game) }):
 		return p.invalid("it needs at least one game, and each game needs an id of 1 to %d bytes", maxNameBytes)
+	case p.DisplayNames != nil && (len(p.DisplayNames) != len(p.Tiers) || strings.Join(p.DisplayNames, "") == ""):
+		return p.invalid("its display names do not match its tiers")
+	case slices.ContainsFunc(p.DisplayNames, func(name string) bool { return len(name) > maxNameBytes || !utf8.ValidString(name) }):
+		return p.invalid("a tier's display_name may have at most %d bytes of UTF-8", maxNameBytes)
 	}
 	return p.checkTerms()
 }
@@ -163,10 +208,13 @@ func (p *JackpotPool) checkTerms() error {
 	if len(p.Tiers) == 0 || len(p.Tiers) > maxTiers {
 		return p.invalid("it needs 1 to %d tiers", maxTiers)
 	}
+	if p.CapRule != 0 && (p.CapRule != CapRuleShard || !p.HasCap()) {
+		return p.invalid("it cannot have cap rule %d", p.CapRule)
+	}
 	for i, t := range p.Tiers {
 		switch {
 		case !validPotName(t.Name) || slices.ContainsFunc(p.Tiers[:i], func(x JackpotTier) bool { return x.Name == t.Name }):
-			return p.invalid("tier %.32q needs a unique name of "+nameRule, t.Name, maxPotNameBytes)
+			return p.invalid("tier %.32q needs a unique name of "+nameRule+"; put any other text into its display_name", t.Name, maxPotNameBytes)
 		case t.RatePPM < 1 || t.RatePPM > million:
 			return p.invalid("tier %q needs a rate_ppm of 1 to %d", t.Name, million)
 		case t.SeedMinor < 1 || t.SeedMinor > maxSeedMinor:

@@ -71,6 +71,8 @@ type JackpotClaim struct {
 	Wallet ID          `json:"wallet"`
 	Round  uint64      `json:"round"`
 	TimeMS int64       `json:"time_ms"`
+	// Capped is set if the tier has a cap and cap rule 2.
+	Capped CappedClaim `json:"capped,omitzero"`
 }
 
 // JackpotReport is a copy of all that a shard knows about pots.
@@ -80,11 +82,13 @@ type JackpotReport struct {
 	// Counters is sorted by pot, and Claims from the oldest to the newest.
 	Counters []PotCounter   `json:"counters,omitempty"`
 	Claims   []JackpotClaim `json:"claims,omitempty"`
+	// Capped is [Shard.CappedPots]. The registry does not need it.
+	Capped []KnownPot `json:"-"`
 }
 
 // JackpotReport returns the shard's counters and claims.
 func (s *Shard) JackpotReport() JackpotReport {
-	return JackpotReport{s.cluster, s.number, s.potCounters(), append([]JackpotClaim(nil), s.claims...)}
+	return JackpotReport{s.cluster, s.number, s.potCounters(), append([]JackpotClaim(nil), s.claims...), s.CappedPots()}
 }
 
 // JackpotReport returns the counters and claims at the time of the freeze.

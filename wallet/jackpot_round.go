@@ -14,8 +14,30 @@ type JackpotDraw struct {
 	Terms JackpotTerms
 	// Tier is the tier that was hit, counted from 1, or 0 for a miss.
 	Tier uint8
-	// Roll is a second uniform value, which decides a claim on a capped tier. It is 0 for a miss.
+	// Roll is a second uniform value, which decides a claim under cap rule 1. It is 0 for a miss.
 	Roll uint64
+	// Capped replaces Tier and Roll for a capped tier under cap rule 2. It requires version 9.
+	Capped CappedDraw
+}
+
+// Hit returns the tier that the round claims, counted from 1, or 0. It takes [Result.PotMinor].
+func (d *JackpotDraw) Hit(potMinor int64) uint8 {
+	if d.Capped.Tier != 0 && potMinor >= d.Capped.DropsAtMinor {
+		return d.Capped.Tier
+	}
+	return d.Tier
+}
+
+// Fits reports whether a draw has a form that is possible in a pool.
+func (d *JackpotDraw) Fits(pool *JackpotPool) bool {
+	if int(max(d.Tier, d.Capped.Tier)) > len(pool.Tiers) || d.Tier == 0 && d.Roll != 0 {
+		return false
+	}
+	if d.Capped.Tier == 0 {
+		return d.Capped.DropsAtMinor == 0 && (d.Tier == 0 || pool.CapRule == 0 || pool.Tiers[d.Tier-1].CapMinor == 0)
+	}
+	t := pool.Tiers[d.Capped.Tier-1]
+	return d.Tier == 0 && pool.CapRule == CapRuleShard && t.SeedMinor <= d.Capped.DropsAtMinor && d.Capped.DropsAtMinor < t.CapMinor
 }
 
 func (d *JackpotDraw) isSet() bool { return *d != JackpotDraw{} }
@@ -24,9 +46,9 @@ func (d *JackpotDraw) isSet() bool { return *d != JackpotDraw{} }
 func (d *JackpotDraw) check(pool *JackpotPool) error {
 	switch {
 	case pool == nil && !d.isSet():
-	case pool == nil || string(pool.appendTerms(make([]byte, 0, maxTermsBytes))) != string(d.Terms):
+	case pool == nil || string(pool.appendDrawTerms(make([]byte, 0, maxTermsBytes))) != string(d.Terms):
 		return refuseRetryable(CodeStaleEvaluation, "the jackpot has changed since the step was evaluated")
-	case int(d.Tier) > len(pool.Tiers) || d.Tier == 0 && d.Roll != 0:
+	case !d.Fits(pool):
 		return refuse(CodeInvalid, "the draw does not fit jackpot %q", pool.ID)
 	}
 	return nil
@@ -102,7 +124,7 @@ func (s *Shard) preparePool(ev *Evaluation, a *account, costMinor, maxWinMinor i
 }
 
 // countDraw adds a new round's contributions, and queues its claim if it has hit. pool may be nil.
-func (s *Shard) countDraw(a *account, r *round, pool *JackpotPool, draw *JackpotDraw) {
+func (s *Shard) countDraw(a *account, r *round, pool *JackpotPool, draw *JackpotDraw, potMinor int64) {
 	if pool == nil {
 		return
 	}
@@ -114,10 +136,13 @@ func (s *Shard) countDraw(a *account, r *round, pool *JackpotPool, draw *Jackpot
 			c = &PotCounter{Pot: id}
 			s.pots[id] = c
 		}
-		c.Contributed = c.Contributed.Plus(t.Contribution(countedMinor))
-		if int(draw.Tier) == i+1 {
-			r.jackpot = JackpotResult{Pool: pool.ID, Tier: t.Name, Pending: true}
-			s.claims = append(s.claims, JackpotClaim{ClaimID{s.epoch, s.seq + 1}, id, t, draw.Roll, a.id, r.number, s.nowMS})
+		if int(draw.Hit(potMinor)) == i+1 {
+			claim := JackpotClaim{ID: ClaimID{s.epoch, s.seq + 1}, Pot: id, Tier: t, Roll: draw.Roll, Wallet: a.id, Round: r.number, TimeMS: s.nowMS}
+			if potMinor != 0 {
+				claim.Capped = CappedClaim{draw.Capped.DropsAtMinor, potMinor, c.Contributed.Minor}
+			}
+			r.jackpot, s.claims = JackpotResult{Pool: pool.ID, Tier: t.Name, Pending: true}, append(s.claims, claim)
 		}
+		c.Contributed = c.Contributed.Plus(t.Contribution(countedMinor))
 	}
 }

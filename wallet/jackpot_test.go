@@ -218,7 +218,7 @@ func TestJackpot_InvalidPoolsAreRefused(t *testing.T) {
 
 // The snapshot has a prize in an outbox, a prize in an open round, and a waiting claim.
 func TestGolden_V8_Jackpots(t *testing.T) {
-	w, id := seamlessWallet(t)
+	w, id := seamlessWalletAt(t, 8)
 	w.setPools(goldPool())
 	for i, o := range []outcome{{win: 30}, {next: 1}} {
 		w.must(w.drawn(w.bet(byte(i+1), spin(id, 1, uint64(i+1), 100)), o, mini))

@@ -22,7 +22,8 @@ import (
 //     EraseReasons let it erase a player, and OffloadKeys moves expired keys to files.
 //   - Version 8 lets a catalogue pin a release, and a jurisdiction forbid simultaneous games.
 //     Its new seeds use draw algorithm 2. It adds jackpots and PayJackpot.
-const Version uint8 = 8
+//   - Version 9 adds cap rule 2 with ReadPots, and the display names of tiers.
+const Version uint8 = 9
 
 // versionReleases is the first ledger version with the Release operation and with
 // statistics on each build's rounds.
@@ -120,6 +121,7 @@ const (
 
 	KindCasinoBalance Kind = 45
 	KindPayJackpot    Kind = 46
+	KindReadPots      Kind = 47
 )
 
 // kinds is the table of ledger operations. Everything else about an operation is in its
@@ -176,6 +178,7 @@ var kinds = [math.MaxUint8 + 1]kindInfo{
 
 	KindCasinoBalance: {"casino_balance", typeOf[CasinoBalance](), versionCasinoBalance, unkeyed},
 	KindPayJackpot:    {"pay_jackpot", typeOf[PayJackpot](), versionJackpots, unkeyed},
+	KindReadPots:      {"read_pots", typeOf[ReadPots](), versionCapRule, unkeyed},
 }
 
 // inStatement reports whether an operation on a wallet is linked into the wallet's statement.

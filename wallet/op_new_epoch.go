@@ -62,6 +62,7 @@ func (o *NewEpoch) apply(s *Shard) (*Result, error) {
 	}
 	s.work = nil
 	s.cluster, s.epoch = o.Cluster, o.Epoch
+	s.readings = nil // the restored registry may be older than they are
 	// Forget the last Clock operation, so that shard time does not advance until the
 	// new cluster commits its own.
 	s.anchorMS, s.anchorBy = 0, ""

@@ -45,6 +45,9 @@ func (o *Operator) decode(r *reader) {
 }
 
 func (o *Operator) fieldsVersion() uint8 {
+	if o.settings().hasPoolOptions() {
+		return versionCapRule
+	}
 	if o.settings().hasJackpots() {
 		return versionJackpots
 	}
@@ -64,6 +67,24 @@ func (o *Operator) fieldsVersion() uint8 {
 		return versionPlayerLimits
 	}
 	return versionActorsIf(o.Settings != nil)
+}
+
+// AtVersion8 returns a copy of the profile without the fields that ledger version 8 lacks.
+func (o *Operator) AtVersion8() *Operator {
+	return o.WithPools(func(p *JackpotPool) { p.CapRule, p.DisplayNames = 0, nil })
+}
+
+// WithPools returns a copy of the profile in which change has been applied to each pool.
+func (o *Operator) WithPools(change func(*JackpotPool)) *Operator {
+	next := *o
+	if o.Settings != nil {
+		next.Settings = new(*o.Settings)
+		next.Settings.Jackpots = slices.Clone(o.Jackpots())
+		for i := range next.Settings.Jackpots {
+			change(&next.Settings.Jackpots[i])
+		}
+	}
+	return &next
 }
 
 // AtVersion7 returns a copy of the profile without the fields that ledger version 7 lacks.

@@ -16,6 +16,9 @@ type PayJackpot struct {
 	// those of the pot. All four are 0 if a capped pot did not drop.
 	SeedMinor, FromMinor, ToMinor int64
 	Number                        uint64
+	// Reading is the registry's view of the pot just before it decided a claim under cap rule 2.
+	// It requires version 9.
+	Reading PotReading
 }
 
 // Kind implements Op.
@@ -32,12 +35,40 @@ func (o *PayJackpot) encode(w *writer) {
 	w.int(o.FromMinor)
 	w.int(o.ToMinor)
 	w.uint(o.Number)
+	if o.Reading != (PotReading{}) {
+		w.byte(tagCapped)
+		w.reading(o.Reading)
+	}
+}
+
+func (o *PayJackpot) fieldsVersion() uint8 {
+	if o.Reading != (PotReading{}) {
+		return versionCapRule
+	}
+	return versionJackpots
 }
 
 func (o *PayJackpot) decode(r *reader) {
 	o.Meta.decode(r)
 	o.Wallet, o.Claim = r.id(), r.claimID()
 	o.SeedMinor, o.FromMinor, o.ToMinor, o.Number = r.int(), r.int(), r.int(), r.uint()
+	if o.Reading = (PotReading{}); r.tagged(tagCapped) {
+		o.Reading = r.potReading()
+		r.set(o.Reading != PotReading{})
+	}
+}
+
+// decides reports whether the award follows from a claim's reading. Only cap rule 2 has one.
+func (o *PayJackpot) decides(c *JackpotClaim) bool {
+	switch {
+	case c.Capped == CappedClaim{}:
+		return o.Reading == PotReading{}
+	case !o.Reading.valid():
+		return false
+	case c.PotAt(o.Reading) < c.Capped.DropsAtMinor:
+		return o.Number == 0
+	}
+	return o.Number == o.Reading.Wins+1
 }
 
 func (o *PayJackpot) fits(t JackpotTier) bool {
@@ -53,7 +84,7 @@ func (o *PayJackpot) apply(s *Shard) (*Result, error) {
 		return nil, refuseRetryable(CodeStaleEvaluation, "jackpot claim %d is not the next one to pay", o.Claim.Seq)
 	}
 	claim := s.claims[0]
-	if !o.fits(claim.Tier) {
+	if !o.fits(claim.Tier) || !o.decides(&claim) {
 		return nil, refuse(CodeInvalid, "the award does not fit the terms of %s", claim.Pot)
 	}
 	a, ses, err := s.claimant(&claim)
@@ -69,7 +100,20 @@ func (o *PayJackpot) apply(s *Shard) (*Result, error) {
 	c.PaidMinor += o.ToMinor - o.FromMinor
 	c.PaidToMinor, c.LastNumber = max(c.PaidToMinor, o.ToMinor), max(c.LastNumber, o.Number)
 	s.claims = slices.Delete(s.claims, 0, 1)
+	if claim.Capped != (CappedClaim{}) {
+		res.PotMinor = claim.PotAt(o.Reading)
+		if claim.ID.Epoch == s.epoch { // an older claim may have its reading from before the restore
+			s.learnPot(claim.Pot, o.readingAfter(res.PotMinor))
+		}
+	}
 	return res, nil
+}
+
+func (o *PayJackpot) readingAfter(potMinor int64) PotReading {
+	if o.Number == 0 {
+		return o.Reading
+	}
+	return PotReading{o.Reading.OthersMinor, min(o.Reading.SpentMinor+potMinor-o.SeedMinor, maxReadingMinor), o.Number}
 }
 
 // claimant returns the wallet and the session whose round waits for a claim.

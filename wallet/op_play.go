@@ -47,8 +47,6 @@ func (o *Play) encode(w *writer) {
 
 func (o *Play) scaled() bool { return o.UnitStake != 0 || o.WinFraction != 0 }
 
-func (o *Play) closes() bool { return o.Closed && o.Jackpot.Tier == 0 }
-
 func (o *Play) win() exact { return exact{o.WinMinor, o.WinFraction} }
 
 func (o *Play) decode(r *reader) {
@@ -66,6 +64,9 @@ func (o *Play) decode(r *reader) {
 }
 
 func (o *Play) fieldsVersion() uint8 {
+	if o.Jackpot.Capped != (CappedDraw{}) {
+		return versionCapRule
+	}
 	if o.Jackpot.isSet() {
 		return versionJackpots
 	}
@@ -113,12 +114,14 @@ func (o *Play) apply(s *Shard) (*Result, error) {
 			meter: ev.MeterVersion, fuel: ev.FuelPerStep, grantID: o.GrantID,
 		}
 	}
+	potMinor := s.knownPotMinor(a, &ev, o.Jackpot.Capped)
+	closes := o.Closed && o.Jackpot.Hit(potMinor) == 0
 	var free FreeResult
-	credit := r.credit(s.payableWin(a, r, o.win()), o.closes(), ev.carryFraction)
+	credit := r.credit(s.payableWin(a, r, o.win()), closes, ev.carryFraction)
 	if r.grantID != "" {
 		free, err = s.postFreeStep(a, r, o, &credit)
 	} else {
-		err = s.postPaidStep(a, r, credit.postedMinor, opens, o.closes())
+		err = s.postPaidStep(a, r, credit.postedMinor, opens, closes)
 	}
 	if err != nil {
 		return nil, err
@@ -129,11 +132,11 @@ func (o *Play) apply(s *Shard) (*Result, error) {
 	}
 	a.carryFraction = credit.carryFraction
 	roundWinMinor := r.wonMinor() + credit.postedMinor
-	s.countDraw(a, r, ev.Pool, &o.Jackpot)
-	s.moveRound(a, ses, r, o, credit.roundWin, opens)
+	s.countDraw(a, r, ev.Pool, &o.Jackpot, potMinor)
+	s.moveRound(a, ses, r, o, credit.roundWin, opens, closes)
 	s.countStep(a, &o.PlayRequest, ev.CostMinor)
 	s.noteGame(a, ses.game, &o.PlayRequest)
-	if o.closes() {
+	if closes {
 		s.countPayout(a, r, roundWinMinor)
 		s.countRound(r)
 		if o.Person != "" {
@@ -144,10 +147,10 @@ func (o *Play) apply(s *Shard) (*Result, error) {
 	a.seq++
 	res := s.walletResult(a)
 	res.BalanceBeforeMinor, res.CostMinor, res.WinMinor, res.RoundWinMinor = before, ev.CostMinor, credit.postedMinor, roundWinMinor
-	res.Free, res.Reality, res.Carry, res.Jackpot = free, s.realityCheck(a), carry, r.jackpot
-	res.Casino = s.followRound(a, roundChange{ses.game, r, o.Debit, o.closes(), roundWinMinor})
+	res.Free, res.Reality, res.Carry, res.Jackpot, res.PotMinor = free, s.realityCheck(a), carry, r.jackpot, potMinor
+	res.Casino = s.followRound(a, roundChange{ses.game, r, o.Debit, closes, roundWinMinor})
 	res.Game, res.Session, res.Round, res.Step, res.Nonce = ses.game, ses.number, r.number, o.Step, ev.Nonce
-	res.RoundOpen, res.NextActions, res.Digest, res.DrawsDigest = !o.closes(), r.nextActions, ev.Digest, o.DrawsDigest
+	res.RoundOpen, res.NextActions, res.Digest, res.DrawsDigest = !closes, r.nextActions, ev.Digest, o.DrawsDigest
 	return res, nil
 }
 
@@ -186,7 +189,7 @@ func checkOutcome(o *Play, ev *Evaluation) error {
 }
 
 // moveRound opens, continues or ends the round of a session.
-func (s *Shard) moveRound(a *account, ses *session, r *round, o *Play, roundWin exact, opens bool) {
+func (s *Shard) moveRound(a *account, ses *session, r *round, o *Play, roundWin exact, opens, closes bool) {
 	heldBefore := int64(0)
 	if opens {
 		a.lastRound, a.lastRoundMS = r.number, s.nowMS
@@ -200,7 +203,7 @@ func (s *Shard) moveRound(a *account, ses *session, r *round, o *Play, roundWin 
 	if o.Closed {
 		r.nextActions = 0
 	}
-	if o.closes() {
+	if closes {
 		ses.round = nil
 		a.held -= heldBefore
 		return

@@ -38,6 +38,7 @@ func (o *OperatorSettings) encode(w *writer) {
 		w.byte(tagPools)
 		w.string(o.JackpotCluster)
 		encodeEach(w, o.Jackpots, encodePool)
+		o.encodePoolOptions(w)
 	}
 }
 
@@ -70,6 +71,7 @@ func (o *OperatorSettings) decode(r *reader) {
 	if r.tagged(tagPools) {
 		o.JackpotCluster, o.Jackpots = r.string(), decodeEach(r, decodePool)
 		r.set(o.hasJackpots())
+		o.decodePoolOptions(r)
 	}
 }
 

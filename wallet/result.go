@@ -73,6 +73,8 @@ type Result struct {
 	SeedSeq uint64
 	// Jackpot is set for a hit, its PayJackpot, and the later operations of a round with a prize.
 	Jackpot JackpotResult
+	// PotMinor is the pot by which a Play or its PayJackpot was decided under cap rule 2, or 0.
+	PotMinor int64
 
 	// The remaining fields are not encoded. Hash is the chain hash after the
 	// operation, Salt is the salt of its leaf, Detail explains a refusal, and View is

@@ -112,6 +112,10 @@ func (r *Result) encodeBrief(w *writer) {
 		w.byte(tagJackpot)
 		r.Jackpot.encode(w)
 	}
+	if r.PotMinor != 0 {
+		w.byte(tagCapped)
+		w.int(r.PotMinor)
+	}
 }
 
 // sparseReader decodes the output of sparse. It rejects a field that is present but
@@ -214,5 +218,9 @@ func (r *Result) decodeBrief(rd *reader) {
 	if rd.tagged(tagJackpot) {
 		r.Jackpot.decode(rd)
 		s.check(r.Jackpot.isSet())
+	}
+	if rd.tagged(tagCapped) {
+		r.PotMinor = rd.int()
+		s.check(r.PotMinor != 0)
 	}
 }

@@ -14,9 +14,11 @@ func seamlessProfile(revision uint64, cluster string) *wallet.Operator {
 }
 
 // seamlessWallet returns a seamless wallet with session 1 of the game "lines".
-func seamlessWallet(t *testing.T) (*world, wallet.ID) {
+func seamlessWallet(t *testing.T) (*world, wallet.ID) { return seamlessWalletAt(t, wallet.Version) }
+
+func seamlessWalletAt(t *testing.T, version uint8) (*world, wallet.ID) {
 	w := newWorld(t)
-	w.must(&wallet.Activate{Version: wallet.Version})
+	w.must(&wallet.Activate{Version: version})
 	w.must(seamlessProfile(1, "c1"))
 	id := w.open(1, 0)
 	w.session(id, "k", "lines")

@@ -38,6 +38,7 @@ func (s *Shard) encodeHead(w *writer) {
 		}
 	}
 	s.encodePots(w)
+	s.encodeReadings(w)
 }
 
 func (s *Shard) decodeHead(r *reader) {
@@ -67,6 +68,7 @@ func (s *Shard) decodeHead(r *reader) {
 		r.set(len(s.keyFiles) != 0)
 	}
 	s.decodePots(r)
+	s.decodeReadings(r)
 	if r.err == nil && s.version > Version {
 		r.fail(fmt.Errorf("ledger version %d: %w", s.version, ErrUnsupported))
 	}

@@ -51,6 +51,8 @@ type Shard struct {
 	// pots holds the jackpots' counters, and claims the hits that wait for the registry, oldest first.
 	pots   map[PotID]*PotCounter
 	claims []JackpotClaim
+	// readings holds what the registry has said about capped pots in this epoch.
+	readings map[PotID]PotReading
 	// demo is true for a shard from NewDemo.
 	demo bool
 

@@ -17,6 +17,7 @@ const (
 	tagSeedSeq        = 0x5a
 	tagSeamless       = 0x5c
 	tagJackpot        = 0x5e
+	tagCapped         = 0x5f
 )
 
 // Since version 7, the head of a snapshot ends with tagged fields too.
@@ -24,6 +25,7 @@ const (
 	tagEpochs   = 0x60
 	tagKeyFiles = 0x62
 	tagPots     = 0x64
+	tagReadings = 0x66
 )
 
 // tagLimitRules starts the fields of an operator's settings that concern player limits.
@@ -36,6 +38,7 @@ const (
 	tagPins            = 0x7a
 	tagGameSwitch      = 0x7c
 	tagPools           = 0x7e
+	tagPoolOptions     = 0x7f
 )
 
 // tagReplaced starts a release's replaced builds. They precede its stake limits, whose count is never 0.

@@ -44,6 +44,7 @@ var rules = map[wallet.Kind]rule{
 	wallet.KindQuarantine:    {},
 	wallet.KindEraseReasons:  {},
 	wallet.KindOffloadKeys:   {},
+	wallet.KindReadPots:      {},
 	wallet.KindCasinoBalance: {},
 
 	// See bets for these.

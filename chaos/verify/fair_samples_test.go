@@ -34,8 +34,9 @@ type sample struct {
 	// fault names a module of the hostile corpus.
 	fault string
 	// tiers puts the game into a jackpot.
-	tiers []wallet.JackpotTier
-	shard uint32
+	tiers   []wallet.JackpotTier
+	capRule uint8
+	shard   uint32
 	// wanted selects the round by its last result.
 	wanted  func(last *wallet.Result) bool
 	verdict string
@@ -70,6 +71,8 @@ var samples = []sample{
 	prizeSample,
 	{name: "missed", game: "harbor-lines", mode: "base", stakeMinor: 20, tiers: miniAndGrand, wanted: func(r *wallet.Result) bool { return r.Kind == wallet.KindPlay }, verdict: fairness.Fair},
 	{name: "declined", game: "harbor-lines", mode: "base", stakeMinor: 20, tiers: miniAndGrand, wanted: func(r *wallet.Result) bool { return r.Jackpot.Tier == "grand" && !hasPrize(r) }, verdict: fairness.Consistent},
+	{name: "pot_too_small", game: "harbor-lines", mode: "base", stakeMinor: 20, tiers: miniAndGrand[1:], capRule: 2, wanted: func(r *wallet.Result) bool { return r.PotMinor > 100 }, verdict: fairness.Fair},
+	{name: "shard_drop", game: "harbor-lines", mode: "base", stakeMinor: 500, seamless: true, tiers: miniAndGrand[1:], capRule: 2, wanted: hasPrize, verdict: fairness.Consistent},
 	{name: "seamless_drop", game: "harbor-lines", mode: "base", stakeMinor: 100, seamless: true, tiers: miniAndGrand[1:], wanted: hasPrize, verdict: fairness.Consistent},
 	{name: "carry_prize", game: "storm-peak", mode: "base", stakeMinor: 87, tiers: miniAndGrand[:1], wanted: carries, verdict: fairness.Consistent},
 	{name: "steps_prize", game: "storm-peak", mode: "buy", stakeMinor: 7, tiers: miniAndGrand, wanted: hasPrize, verdict: fairness.Consistent},
@@ -117,7 +120,7 @@ func newHouse(t *testing.T, s sample) *house {
 	h.apply(rounds.Catalogue(h.module, 1000))
 	settings := &wallet.OperatorSettings{Revision: 1}
 	if s.tiers != nil {
-		settings.JackpotCluster, settings.Jackpots = "c", []wallet.JackpotPool{{ID: "gold", Currency: "EUR", Games: []string{s.game}, Tiers: s.tiers}}
+		settings.JackpotCluster, settings.Jackpots = "c", []wallet.JackpotPool{{ID: "gold", Currency: "EUR", Games: []string{s.game}, Tiers: s.tiers, CapRule: s.capRule}}
 		h.apply(&wallet.Operator{Operator: "acme", Jurisdiction: "test", Settings: settings})
 	}
 	if h.id = (wallet.ID{1, 1}); s.seamless {

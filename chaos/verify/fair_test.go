@@ -85,6 +85,7 @@ func (h *house) page(honest, list []draft) map[string]string {
 			"carriedMinor": r.Carry.CarriedMinor, "carryFraction": r.Carry.Fraction, "casinoRound": casinoRound, "grantId": r.Free.GrantID,
 			"freeStakeMinor": r.Free.StakeMinor, "cappedMinor": r.Free.CappedMinor, "roundCappedMinor": r.Free.RoundCappedMinor,
 			"terms": hex.EncodeToString([]byte(play.Jackpot.Terms)), "pool": prize.GetPool(), "tier": prize.GetTier(), "prizeMinor": prize.GetPrizeMinor(),
+			"potMinor": r.PotMinor,
 		} {
 			page[fmt.Sprint(bet.Step, ".", name)] = fmt.Sprint(value)
 		}

@@ -26,7 +26,7 @@ type Jackpots struct {
 	Waiting  int      `json:"waiting"`  // claims that were not paid yet
 	Notes    []string `json:"notes"`    // what could not be checked, and what restores left unpaid
 
-	termsUnknown, claimsUnknown, winsUnknown int
+	termsUnknown, claimsUnknown, winsUnknown, potsUnknown, declinedUnrecorded int
 }
 
 func (j *Jackpots) add(other *Jackpots) {
@@ -36,6 +36,8 @@ func (j *Jackpots) add(other *Jackpots) {
 	j.Declined += other.Declined
 	j.termsUnknown += other.termsUnknown
 	j.claimsUnknown += other.claimsUnknown
+	j.potsUnknown += other.potsUnknown
+	j.declinedUnrecorded += other.declinedUnrecorded
 }
 
 // potAudit compares the shards' journals with their counters, with each other and with the registry.
@@ -45,6 +47,10 @@ type potAudit struct {
 	declined map[wallet.PotID]decline // the claims that no win follows in their shard
 	owners   map[uint32]map[wallet.ID]string
 	problems []check.Problem
+
+	// readings holds those of cap rule 2 in the present epoch, and leastPaidMinor what they imply.
+	readings       map[wallet.PotID][]readingRange
+	leastPaidMinor map[wallet.PotID]int64
 }
 
 func (p *potAudit) note(applies bool, format string, args ...any) {
@@ -70,8 +76,9 @@ func (r *Report) checkJackpots(ctx context.Context, cfg *Config, replicas []*rep
 	p := &potAudit{
 		Jackpots: Jackpots{Notes: []string{}}, owners: map[uint32]map[wallet.ID]string{},
 		wins: map[wallet.PotID][]win{}, declined: map[wallet.PotID]decline{},
+		readings: map[wallet.PotID][]readingRange{}, leastPaidMinor: map[wallet.PotID]int64{},
 	}
-	unread := maps.Clone(goal)
+	unread, dropped := maps.Clone(goal), false
 	for _, x := range shards {
 		if a := x.first.audit; a != nil {
 			head := x.holders[0].heads[a.shard]
@@ -84,10 +91,16 @@ func (r *Report) checkJackpots(ctx context.Context, cfg *Config, replicas []*rep
 			p.owners[a.shard] = a.Jackpots.Owners
 			p.Waiting += len(a.Jackpots.Claims)
 			p.compareCounters(a, head, whole)
+			if dropped = dropped || a.Jackpots.DroppedReadings; a.Epoch == head.GetEpoch() {
+				p.collectReadings(a)
+			}
 		}
 	}
 	for _, id := range sortedPots(p.wins) {
 		p.checkWins(id)
+	}
+	for _, id := range sortedPots(p.readings) {
+		p.leastPaidMinor[id] = p.checkReadings(id)
 	}
 	if err := p.compareRegistry(ctx, cfg, replicas, cfg.Copies == nil && len(r.Unreachable) == 0); err != nil {
 		return nil, err
@@ -96,7 +109,10 @@ func (r *Report) checkJackpots(ctx context.Context, cfg *Config, replicas []*rep
 	p.note(p.termsUnknown > 0, "not checked: whether %d rounds drew under their brand's terms, because this run did not read the brand's settings or the wallet's opening", p.termsUnknown)
 	p.note(p.claimsUnknown > 0, "not checked: the claims of %d payments, which precede what was read", p.claimsUnknown)
 	p.note(p.winsUnknown > 0, "not checked: the ranges of %d prizes, because their wallets' openings were not read and several brands have a pot of that name", p.winsUnknown)
-	p.note(p.Declined > 0, "checked only against a lower bound: the amounts at which capped pots declined %d claims, because the ledger does not record them", p.Declined)
+	p.note(p.declinedUnrecorded > 0, "checked only against a lower bound: the amounts at which capped pots declined %d claims, because cap rule 1 does not record them", p.declinedUnrecorded)
+	p.note(p.potsUnknown > 0, "taken as given: the capped pots by which %d rounds were decided, because their journals were not read in full", p.potsUnknown)
+	p.note(dropped, "not checked against other shards' wins: what the shards knew of capped pots before a restore or a gap in their journals")
+	p.note(len(p.readings) > 0, "not checked: how soon the shards learned of each other's contributions between two wins of a capped pot")
 	if p.Pots > 0 || p.Draws > 0 {
 		r.Jackpots = &p.Jackpots
 	}
@@ -158,7 +174,10 @@ func (p *potAudit) compareCounters(a *auditor, head *edgereelv1.ShardHead, whole
 			p.winsUnknown += len(pot.Wins)
 			continue
 		}
-		p.wins[id] = append(p.wins[id], pot.Wins...)
+		for _, w := range pot.Wins {
+			w.current = w.Epoch == head.GetEpoch()
+			p.wins[id] = append(p.wins[id], w)
+		}
 		if a.Epoch == head.GetEpoch() {
 			p.declined[id] = p.declined[id].stricter(pot.Declined)
 		}

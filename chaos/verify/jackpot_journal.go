@@ -28,6 +28,10 @@ type jackpotState struct {
 	PaidSeq uint64
 	// Cluster is the shard's cluster, if a restore or a draw has shown it since operations were skipped.
 	Cluster string
+	// Readings holds what the shard was told about the pots with cap rule 2 since the last restore.
+	Readings map[wallet.PotID]*potReadings
+	// DroppedReadings is true if readings before a restore were not compared with other shards' wins.
+	DroppedReadings bool
 }
 
 type poolSettings struct {
@@ -87,6 +91,12 @@ type win struct {
 	Empties bool
 	// Declined precedes the win in its shard.
 	Declined decline
+	// SpentMinor is the pot's spent sum after a win under cap rule 2, and Epoch that of its claim.
+	// Both are 0 for other wins.
+	SpentMinor int64
+	Epoch      uint32
+	// current is true if no restore has followed that epoch.
+	current bool
 }
 
 func (s *jackpotState) pot(id wallet.PotID) *potHistory {
@@ -104,7 +114,7 @@ func (s *jackpotState) skip() {
 
 // enter follows a possible restore, which can undo other shards' wins and contributions.
 func (s *jackpotState) enter(cluster string) {
-	s.Cluster = cluster
+	s.Cluster, s.DroppedReadings, s.Readings = cluster, s.DroppedReadings || len(s.Readings) > 0, nil
 	for _, pot := range s.Pots {
 		pot.OthersMinor, pot.Declined = 0, decline{}
 	}
@@ -134,6 +144,10 @@ func (a *auditor) followJackpots(f *check.Fact, op wallet.Op, res *wallet.Result
 		a.countDraw(f, o, res)
 	case *wallet.PayJackpot:
 		a.countPayment(f, o, res)
+	case *wallet.ReadPots:
+		for _, p := range o.Pots {
+			a.Jackpots.learn(p.Pot, p.Reading, f.Seq)
+		}
 	}
 }
 
@@ -182,14 +196,15 @@ func (a *auditor) checkTerms(f *check.Fact, o *wallet.Play, res *wallet.Result) 
 }
 
 func (a *auditor) countDraw(f *check.Fact, o *wallet.Play, res *wallet.Result) {
-	if res.Jackpot.Pending != (o.Jackpot.Tier != 0) {
+	hit := o.Jackpot.Hit(res.PotMinor)
+	if res.Jackpot.Pending != (hit != 0) || (res.PotMinor != 0) != (o.Jackpot.Capped.Tier != 0) {
 		a.faultIn(f, jackpotCheck, "the jackpot draw and its result disagree on whether it hit")
 	}
 	if o.Jackpot == (wallet.JackpotDraw{}) {
 		return
 	}
 	pool, err := o.Jackpot.Terms.Pool()
-	if err != nil || int(o.Jackpot.Tier) > len(pool.Tiers) {
+	if err != nil || !o.Jackpot.Fits(pool) {
 		a.faultIn(f, jackpotCheck, "the jackpot draw has invalid terms or an unknown tier")
 		return
 	}
@@ -197,11 +212,15 @@ func (a *auditor) countDraw(f *check.Fact, o *wallet.Play, res *wallet.Result) {
 	a.jackpots.Draws++
 	for i, tier := range pool.Tiers {
 		id := wallet.PotID{Operator: s.Owners[o.Wallet], Pool: pool.ID, Currency: res.Currency, Tier: tier.Name}
-		pot := s.pot(id)
+		pot, capped := s.pot(id), wallet.CappedClaim{}
+		if int(o.Jackpot.Capped.Tier) == i+1 {
+			capped = wallet.CappedClaim{DropsAtMinor: o.Jackpot.Capped.DropsAtMinor, PotMinor: res.PotMinor, ContributedMinor: pot.Contributed.Minor}
+			a.checkKnownPot(f, id, tier, pool.HighestPotMinor(tier, res.CostMinor), res.PotMinor)
+		}
 		pot.Contributed = pot.Contributed.Plus(tier.Contribution(pool.CountedMinor(res.CostMinor)))
-		if int(o.Jackpot.Tier) == i+1 {
+		if int(hit) == i+1 {
 			s.Claims = append(s.Claims, claim{wallet.JackpotClaim{
-				ID: wallet.ClaimID{Epoch: f.Epoch, Seq: f.Seq}, Pot: id, Tier: tier, Roll: o.Jackpot.Roll, Wallet: o.Wallet, Round: res.Round,
+				ID: wallet.ClaimID{Epoch: f.Epoch, Seq: f.Seq}, Pot: id, Tier: tier, Roll: o.Jackpot.Roll, Wallet: o.Wallet, Round: res.Round, Capped: capped,
 			}, pot.Contributed.Minor})
 		}
 	}
@@ -217,12 +236,9 @@ func (a *auditor) countPayment(f *check.Fact, o *wallet.PayJackpot, res *wallet.
 	switch {
 	case i >= 0:
 		c := s.Claims[i]
-		if err := fairness.CheckAward(c.Tier, c.Roll, o); err != nil {
-			a.faultIn(f, jackpotCheck, err.Error())
-		}
 		id, paid.ContributedMinor, paid.Empties = c.Pot, c.ContributedMinor, o.PrizeMinor() < cmp.Or(c.Tier.CapMinor, wallet.MaxPrizeMinor)
-		if c.ID.Epoch == f.Epoch { // an older claim may get its award from before the restore
-			s.pot(id).bound(&c, &paid)
+		if err := a.checkAward(f, &c, o, res, &paid); err != nil {
+			a.faultIn(f, jackpotCheck, err.Error())
 		}
 		s.Claims = slices.Delete(s.Claims, i, i+1)
 	case a.Partial && s.PaidSeq < o.Claim.Seq && o.Claim.Seq < s.FirstSeq:
@@ -238,6 +254,19 @@ func (a *auditor) countPayment(f *check.Fact, o *wallet.PayJackpot, res *wallet.
 	a.jackpots.Wins++
 	pot := s.pot(id)
 	pot.Wins = append(pot.Wins, paid)
+}
+
+func (a *auditor) checkAward(f *check.Fact, c *claim, o *wallet.PayJackpot, res *wallet.Result, paid *win) error {
+	if c.Capped != (wallet.CappedClaim{}) {
+		return a.checkCappedAward(f, c, o, res, paid)
+	}
+	if o.Number == 0 {
+		a.jackpots.declinedUnrecorded++
+	}
+	if c.ID.Epoch == f.Epoch { // an older claim may get its award from before the restore
+		a.Jackpots.pot(c.Pot).bound(c, paid)
+	}
+	return fairness.CheckAward(c.Tier, c.Roll, o)
 }
 
 // bound follows the least that the pot's total can be: the end of the shard's last prize, plus what

@@ -26,6 +26,8 @@ type potView struct {
 	// accounts has every pot. The value is nil if only shards know it.
 	accounts map[wallet.PotID]*edgereelv1.JackpotAccount
 	counters map[wallet.PotID]map[uint32]potSums
+	// others holds what each shard knows to have gone into a pot from elsewhere, under cap rule 2.
+	others map[wallet.PotID]map[uint32]int64
 	// newest holds the replica that reported each shard's counters.
 	newest map[uint32]*replica
 	// absent lists the shards of which no replica responded.
@@ -35,6 +37,7 @@ type potView struct {
 
 func viewPots(replicas []*replica) *potView {
 	v := &potView{accounts: map[wallet.PotID]*edgereelv1.JackpotAccount{}, counters: map[wallet.PotID]map[uint32]potSums{}, newest: map[uint32]*replica{}}
+	v.others = map[wallet.PotID]map[uint32]int64{}
 	held := shardsOf(replicas)
 	for _, shard := range held {
 		v.newest[shard] = slices.MaxFunc(replicas, func(a, b *replica) int {
@@ -45,9 +48,11 @@ func viewPots(replicas []*replica) *potView {
 		for _, c := range head.GetJackpots() {
 			id := jackpot.PotIDFrom(c.GetPot())
 			if v.counters[id] == nil {
-				v.counters[id], v.accounts[id] = map[uint32]potSums{}, nil
+				v.counters[id], v.others[id], v.accounts[id] = map[uint32]potSums{}, map[uint32]int64{}, nil
 			}
-			v.counters[id][shard] = sumsOf(c)
+			if v.counters[id][shard] = sumsOf(c); c.OthersMinor != nil {
+				v.others[id][shard] = c.GetOthersMinor()
+			}
 		}
 	}
 	opened := slices.ContainsFunc(replicas, func(r *replica) bool { return len(r.pots) > 0 && !r.restoring })
@@ -94,7 +99,7 @@ func (p *potAudit) compareRegistry(ctx context.Context, cfg *Config, replicas []
 		if now.restoring {
 			return found
 		}
-		return append(found, p.declined[id].check(id, now.accounts[id].GetPaidMinor())...)
+		return slices.Concat(found, p.declined[id].check(id, now.accounts[id].GetPaidMinor()), p.compareKnown(first, now, id, offline))
 	}
 	for began := time.Now(); ; {
 		recent := sync.OnceValue(func() map[wallet.PotID][]prize { return now.prizesSince(ctx, older, p.owners) })

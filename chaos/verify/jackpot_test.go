@@ -27,7 +27,10 @@ type pots struct {
 }
 
 func newPots(t *testing.T) *pots {
-	s := sample{game: "harbor-lines", mode: "base", stakeMinor: 20, tiers: miniAndGrand}
+	return newPotsOf(t, sample{game: "harbor-lines", mode: "base", stakeMinor: 20, tiers: miniAndGrand})
+}
+
+func newPotsOf(t *testing.T, s sample) *pots {
 	p := &pots{house: newHouse(t, s)}
 	s.shard = 2
 	p.second = newHouse(t, s)
@@ -63,6 +66,12 @@ func (p *pots) read() {
 	var err error
 	*p.book, _, err = p.book.Read(p.report(), p.second.report())
 	succeed(p.t, err)
+	for _, h := range []*house{p.house, p.second} {
+		for _, known := range h.report().Capped {
+			known.Reading = p.book.Pot(known.Pot).Reading(h.report().Shard)
+			h.apply(&wallet.ReadPots{Pots: []wallet.KnownPot{known}})
+		}
+	}
 }
 
 func (p *pots) mini() *jackpot.Pot {

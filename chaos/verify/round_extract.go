@@ -165,7 +165,7 @@ func (x *extract) play(entry *edgereelv1.JournalEntry, o *wallet.Play) error {
 	if err != nil {
 		return fmt.Errorf("record %d: %w", entry.GetShardSeq(), err)
 	}
-	if x.round.Closed = o.Closed; o.Closed && o.Jackpot.Tier == 0 {
+	if x.round.Closed = o.Closed; o.Closed && o.Jackpot.Hit(res.PotMinor) == 0 {
 		x.paid(res, res.RoundWinMinor)
 	}
 	if o.Jackpot.Terms == "" {
@@ -175,7 +175,11 @@ func (x *extract) play(entry *edgereelv1.JournalEntry, o *wallet.Play) error {
 	if err != nil {
 		return fmt.Errorf("record %d: %w", entry.GetShardSeq(), err)
 	}
-	x.round.Jackpot = &record.Jackpot{Pool: pool.ID, CostMinor: res.CostMinor, Hit: o.Jackpot.Tier, Roll: fmt.Sprint(o.Jackpot.Roll), Pending: o.Jackpot.Tier != 0}
+	hit := o.Jackpot.Hit(res.PotMinor)
+	x.round.Jackpot = &record.Jackpot{
+		Pool: pool.ID, CostMinor: res.CostMinor, Hit: hit, Roll: fmt.Sprint(o.Jackpot.Roll), Pending: hit != 0,
+		CapRule: pool.CapRule, CappedTier: o.Jackpot.Capped.Tier, DropsAtMinor: o.Jackpot.Capped.DropsAtMinor, PotMinor: res.PotMinor,
+	}
 	for _, t := range pool.Tiers {
 		x.round.Jackpot.Tiers = append(x.round.Jackpot.Tiers, record.JackpotTier(t))
 	}
@@ -192,7 +196,7 @@ func (x *extract) prize(entry *edgereelv1.JournalEntry, o *wallet.PayJackpot) er
 		return nil
 	}
 	if j := x.round.Jackpot; j != nil {
-		j.Pending, j.PrizeMinor = false, o.PrizeMinor()
+		j.Pending, j.PrizeMinor, j.PotMinor = false, o.PrizeMinor(), res.PotMinor
 	}
 	if x.keep(entry); !res.RoundOpen {
 		x.paid(res, res.RoundWinMinor)

@@ -15,6 +15,11 @@ type Jackpot struct {
 	Roll       string        `json:"roll"`        // the second random value in decimal, or 0 without a hit
 	Pending    bool          `json:"pending"`     // the hit has not been decided yet
 	PrizeMinor int64         `json:"prize_minor"` // part of paid_minor, but not of win_minor
+
+	CapRule      uint8 `json:"cap_rule,omitempty"`       // 2 if the shard decides capped tiers
+	CappedTier   uint8 `json:"capped_tier,omitempty"`    // under that rule, the tier that the draw wins if its pot is large enough
+	DropsAtMinor int64 `json:"drops_at_minor,omitempty"` // the least such pot
+	PotMinor     int64 `json:"pot_minor,omitempty"`      // the pot by which the ledger decided
 }
 
 // JackpotTier holds the terms of one pot.
@@ -47,6 +52,9 @@ func (j *Jackpot) String() string {
 		default:
 			outcome = fmt.Sprintf("%q paid %d", t.Name, j.PrizeMinor)
 		}
+	}
+	if i := int(j.CappedTier) - 1; i >= 0 && i < len(j.Tiers) {
+		terms[i] += fmt.Sprintf(", counted as %d and needed %d", j.PotMinor, j.DropsAtMinor)
 	}
 	return fmt.Sprintf("%s in pool %q (%s)", outcome, j.Pool, strings.Join(terms, "; "))
 }

@@ -24,7 +24,6 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/gamelogic"
-	"github.com/edgereel/edgereel/internal/casino/jackpot"
 	"github.com/edgereel/edgereel/internal/casino/previewdraws"
 	"github.com/edgereel/edgereel/node/rounds"
 	"github.com/edgereel/edgereel/storage"
@@ -149,8 +148,8 @@ type Config struct {
 	// settings for it. It must not block. OpenIdentity reverses Directory.SealIdentity.
 	CasinoWallet func(operator string) CasinoWallet
 	OpenIdentity func(wallet [16]byte, identity, wrappedKey []byte) (string, error)
-	// Award decides the first claim in a report. [Service.PayJackpots] needs it.
-	Award func(ctx context.Context, report wallet.JackpotReport) (jackpot.Award, error)
+	// Pots is needed only by [Service.PayJackpots].
+	Pots Pots
 	// OnJackpotStep is described in node.Options.
 	OnJackpotStep func(ctx context.Context, step string, shard uint32)
 	// PreviewDraws is nil except in `edgereel studio preview --repeat` (PROTOCOL 13).

@@ -92,6 +92,7 @@ func (s *Service) playResponse(r *wallet.Result, op wallet.Op) *edgereelv1.PlayR
 	if play, ok := op.(*wallet.Play); ok {
 		both.response.Presentation = play.Presentation
 		both.response.JackpotTerms = append([]byte(nil), play.Jackpot.Terms...)
+		both.response.JackpotPotMinor = r.PotMinor
 	}
 	if r.Reality.Valid {
 		both.reality.NetMinor, both.reality.ElapsedMs = r.Reality.NetMinor, r.Reality.ElapsedMS

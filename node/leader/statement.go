@@ -263,6 +263,10 @@ func lineOf(rec *wallet.Record) (*edgereelv1.StatementLine, error) {
 		l.Reason, l.Person, l.PersonVerified = o.Reason, o.Approver, o.ApproverVerified
 	case *wallet.Play:
 		l.Reason, l.Person = o.Reason, o.Person
+	case *wallet.PayJackpot:
+		if o.Number == 0 { // the claim was declined, so this only completes its step
+			l.Kind = wallet.KindPlay.String()
+		}
 	case *wallet.Incident:
 		l.Reason, l.Person = o.Reason, o.Person
 	}

@@ -92,6 +92,9 @@ func (e *editing) apply() *Refusal {
 	case op.SwitchDraws != nil:
 		e.keepsFirstDraws = false
 		return nil
+	case op.SwitchCaps != nil:
+		e.switchCaps()
+		return nil
 	case op.RaiseAlarm != nil:
 		return e.raiseAlarm(op.RaiseAlarm)
 	case op.ClearAlarm != nil:

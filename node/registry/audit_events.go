@@ -43,6 +43,8 @@ func (e *editing) record(before *State) {
 		event.Action, event.About = actionKeyRevoked, op.RevokeKey.Studio+" "+op.RevokeKey.KeyID
 	case before.keepsFirstDraws && !e.keepsFirstDraws:
 		event.Action, event.About = "draw algorithm changed", "2"
+	case before.keepsFirstCaps && !e.keepsFirstCaps:
+		event.Action, event.About = "cap rule changed", "2"
 	case e.byToken != before.byToken:
 		event.Action, event.About = "approvals changed", "by-token"
 	default:

@@ -49,5 +49,8 @@ func (e *editing) activate(rules int) {
 	if rules >= drawRules {
 		e.keepsFirstDraws = e.DrawAlgorithm() == gamelogic.AlgorithmHMACChaCha20
 	}
+	if rules >= capRules {
+		e.keepsFirstCaps = e.CapRule() == 1
+	}
 	e.rules = max(e.rules, rules)
 }

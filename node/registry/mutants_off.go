@@ -8,6 +8,7 @@ import "github.com/edgereel/edgereel/internal/casino/jackpot"
 const (
 	mutantPaidTwice        = false
 	mutantLostContribution = false
+	mutantWithheldPot      = false
 )
 
 func mutatePots(*Op, jackpot.Book, jackpot.Book, *jackpot.Award) {}

@@ -56,11 +56,13 @@ type Op struct {
 	// ReserveGrant and ReleaseGrant require version 5.
 	ReserveGrant *ReserveGrant `json:"reserve_grant,omitempty"`
 	ReleaseGrant *ReleaseGrant `json:"release_grant,omitempty"`
-	// CountPots, AwardPot and AdjustPot also require version 5. AwardPot decides a report's first claim.
+	// CountPots, AwardPot and AdjustPot also require version 5. AwardPot decides a report's claims,
+	// and requires version 6 if there are several.
 	CountPots *CountPots            `json:"count_pots,omitempty"`
 	AwardPot  *wallet.JackpotReport `json:"award_pot,omitempty"`
 	AdjustPot *AdjustPot            `json:"adjust_pot,omitempty"`
-	// SwitchDraws and Revise require version 6.
+	// SwitchDraws, SwitchCaps and Revise require version 6.
+	SwitchCaps  *SwitchCaps  `json:"switch_caps,omitempty"`
 	SwitchDraws *SwitchDraws `json:"switch_draws,omitempty"`
 	Revise      *Revise      `json:"revise,omitempty"`
 }
@@ -137,6 +139,8 @@ func (op *Op) rulesNeeded() int {
 		return drawRules
 	case op.Revise != nil:
 		return revisionRules
+	case op.SwitchCaps != nil, op.AwardPot != nil && needsCapRules(op.AwardPot.Claims):
+		return capRules
 	case op.ReserveGrant != nil || op.ReleaseGrant != nil, op.CountPots != nil || op.AwardPot != nil || op.AdjustPot != nil:
 		return pinRules
 	case op.usesAlarms():
@@ -180,8 +184,10 @@ type Result struct {
 	// Repeated is true if the operation had already been applied.
 	Repeated bool     `json:"repeated,omitempty"`
 	Refusal  *Refusal `json:"refusal,omitempty"`
-	// Award is the result of AwardPot.
-	Award *jackpot.Award `json:"award,omitempty"`
+	// Award is the first result of AwardPot, and Later has any others. It is a pointer because the
+	// type must stay comparable.
+	Award *jackpot.Award   `json:"award,omitempty"`
+	Later *[]jackpot.Award `json:"later,omitempty"`
 }
 
 // Encode returns the result as JSON.

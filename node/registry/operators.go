@@ -62,7 +62,9 @@ func (s *State) CanStore(profile *wallet.Operator) bool { return s.rules >= rule
 
 func rulesOfProfile(profile *wallet.Operator) int {
 	switch version := wallet.VersionOf(profile); {
-	case version >= 8:
+	case version >= 9:
+		return capRules
+	case version == 8:
 		return pinRules
 	case version == 7:
 		return alarmRules

@@ -36,7 +36,7 @@ func (s *State) Jackpots() jackpot.Book { return s.pots.Book }
 // leave the state's sequence number and the audit log alone, and so wake no listener.
 func (s *State) applyToPots(op *Op) (*State, Result) {
 	res := Result{Seq: s.seq, Refusal: op.check()}
-	if s.rules < pinRules {
+	if s.rules < op.rulesNeeded() {
 		res.Refusal = refuse(CodeWrongState, "Retry once every voter runs this version.", "the registry follows older rules")
 	}
 	if res.Refusal != nil {
@@ -46,17 +46,22 @@ func (s *State) applyToPots(op *Op) (*State, Result) {
 	var err error
 	switch book := s.pots.Book; {
 	case op.AwardPot != nil:
-		res.Award = &jackpot.Award{}
-		next.pots.Book, *res.Award, err = book.Award(*op.AwardPot)
+		var awards []jackpot.Award
+		if next.pots.Book, awards, err = book.AwardAll(*op.AwardPot); err == nil {
+			res.Award = &awards[0]
+		}
+		if len(awards) > 1 {
+			res.Later = new(awards[1:])
+		}
 	case op.CountPots.Opens != "" && op.CountPots.Opens != book.Cluster:
-		next.pots.Book, err = s.openBook(op.CountPots, op.AtMS)
+		next.pots.Book, err = s.openBook(op)
 	default:
 		next.pots.Book, changed, err = book.Read(op.CountPots.Reports...)
 	}
 	if err != nil {
 		return s, Result{Seq: s.seq, Refusal: potRefusal(err)}
 	}
-	if mutantPaidTwice || mutantLostContribution {
+	if mutantPaidTwice || mutantLostContribution || mutantWithheldPot {
 		mutatePots(op, s.pots.Book, next.pots.Book, res.Award)
 	}
 	if !changed {
@@ -68,15 +73,19 @@ func (s *State) applyToPots(op *Op) (*State, Result) {
 
 // openBook refuses the reports of a node that does not know an added shard yet. The book would
 // otherwise count that shard again, and forget the ranges that it has paid.
-func (s *State) openBook(op *CountPots, nowMS int64) (jackpot.Book, error) {
+func (s *State) openBook(op *Op) (jackpot.Book, error) {
+	book, count := s.pots.Book, op.CountPots
 	if p := s.placement; p != nil {
 		for _, shard := range p.ServingIDs() {
-			if !slices.ContainsFunc(op.Reports, func(r wallet.JackpotReport) bool { return r.Shard == shard }) {
-				return s.pots.Book, jackpot.ErrNotOpen
+			if !slices.ContainsFunc(count.Reports, func(r wallet.JackpotReport) bool { return r.Shard == shard }) {
+				return book, jackpot.ErrNotOpen
 			}
 		}
 	}
-	return s.pots.Book.Open(op.Opens, op.Reports, nowMS)
+	if op.Version >= capRules {
+		book = book.Reconciled(s.Operator)
+	}
+	return book.Open(count.Opens, count.Reports, op.AtMS)
 }
 
 func potRefusal(err error) *Refusal {

@@ -119,3 +119,43 @@ func TestPots_OpeningNeedsEveryShard(t *testing.T) {
 	d.refused(t, "node a", registry.Op{CountPots: &registry.CountPots{Opens: "restored", Reports: reports[:1]}}, registry.CodeWrongState)
 	d.must(t, "node a", registry.Op{CountPots: &registry.CountPots{Opens: "restored", Reports: reports}})
 }
+
+// No prize reaches the shard, so each is unpaid after the next restore.
+func TestPots_AnUnpaidAmountIsShownUntilThePoolIsResumed(t *testing.T) {
+	d, revision := potDesk(t), uint64(0)
+	d.rules = 6
+	resume := func(cluster string) {
+		profile := &wallet.Operator{Operator: "acme", Settings: &wallet.OperatorSettings{Revision: revision + 1, JackpotCluster: cluster}}
+		d.must(t, "ann", registry.Op{PutOperator: &registry.PutOperator{Profile: wallet.EncodeOp(profile), Replaces: revision, Summary: "test"}})
+		revision++
+	}
+	report := potReport(500)
+	win := func(contributedMinor int64) {
+		report.Counters = potReport(contributedMinor).Counters
+		claimed := report
+		claimed.Claims = []wallet.JackpotClaim{{ID: wallet.ClaimID{Seq: 9}, Pot: goldPot(), Tier: wallet.JackpotTier{SeedMinor: 10}}}
+		d.must(t, "node a", registry.Op{AwardPot: &claimed})
+	}
+	shows := func(wantMinor int64) {
+		t.Helper()
+		if a := d.state.Jackpots().Accounts("", d.state.Operator)[0]; a.GetUnreconciledMinor() != wantMinor {
+			t.Fatalf("got {%v}, want %d to be shown", a, wantMinor)
+		}
+	}
+	restore := func(cluster string, wantMinor int64) {
+		t.Helper()
+		report.Cluster = cluster
+		d.must(t, "node a", registry.Op{CountPots: &registry.CountPots{Opens: cluster, Reports: []wallet.JackpotReport{report}}})
+		shows(wantMinor)
+	}
+	resume("c")
+	win(500)
+	restore("d", 500)
+	restore("e", 500) // nobody has dealt with it yet
+	resume("e")
+	shows(0)
+	restore("f", 0)
+	resume("f")
+	win(580)
+	restore("g", 80)
+}

@@ -31,8 +31,8 @@ import (
 // Rules 5 added the profiles of ledger version 8, the retirement of a replaced release, the
 // count of unsigned grants, and jackpots.
 //
-// Rules 6 let a cluster that comes from rules 1 to 4 keep draw algorithm 1, and added revisions.
-// A cluster that has rules 5 keeps those until its first revision, so that v0.5.0 can read its backups.
+// Rules 6 let a cluster that comes from rules 1 to 4 keep draw algorithm 1, and added revisions,
+// the profiles of ledger version 9, cap rule 2, and awards for several claims at once.
 const (
 	firstRules    = 1
 	actorRules    = 3
@@ -40,6 +40,7 @@ const (
 	pinRules      = 5
 	drawRules     = 6
 	revisionRules = 6
+	capRules      = 6
 	newestRules   = 6
 )
 
@@ -63,7 +64,10 @@ func rulesOf(ledgerVersion uint8) int {
 const rulesEvery = 10 * time.Second
 
 // Activated reports whether the state needs no newer rules from this build.
-func (s *State) Activated() bool { return s.rules >= pinRules }
+func (s *State) Activated() bool { return s.rules >= newestRules }
+
+// AtLedger8 reports whether the rules that came with ledger version 8 are active.
+func (s *State) AtLedger8() bool { return s.rules >= pinRules }
 
 // AtLedger6 reports whether the rules that came with ledger version 6 are active. From
 // then on, no voter of the registry can run v0.2.0.
@@ -77,7 +81,7 @@ func (s *State) KnowsTenants() bool { return s.rules >= alarmRules }
 // support them, instead of waiting for the next push.
 func (s *Service) raise(ctx context.Context) {
 	for {
-		if s.Leads() && s.rulesVersion(ctx, firstRules) > s.State().rules {
+		if s.Leads() && s.rulesVersion(ctx) > s.State().rules {
 			op := Op{Person: "node " + s.cfg.Node, Reason: "all voters know the newest rules", Found: &Found{}}
 			if _, err := s.Submit(ctx, op); err != nil {
 				s.cfg.Logger.Warn("cannot activate the newest registry rules; retrying", "error", err)
@@ -90,12 +94,10 @@ func (s *Service) raise(ctx context.Context) {
 }
 
 // rulesVersion returns the version of the registry's rules to use for a new operation.
-// That is the newest version that is already active or that every voter supports. An activated
-// registry keeps its rules unless the operation needs newer ones.
-func (s *Service) rulesVersion(ctx context.Context, needed int) int {
-	state := s.State()
-	active := state.rules
-	if state.Activated() && active >= needed || s.cfg.LedgerVersion == nil || s.cfg.Members == nil {
+// That is the newest version that is already active or that every voter supports.
+func (s *Service) rulesVersion(ctx context.Context) int {
+	active := s.State().rules
+	if active >= newestRules || s.cfg.LedgerVersion == nil || s.cfg.Members == nil {
 		return active
 	}
 	ctx, cancel := context.WithTimeout(ctx, tryTimeout/3)

@@ -38,6 +38,7 @@ const (
 	submitTimeout = 15 * time.Second // used if the caller's context has no deadline
 	tryTimeout    = 3 * time.Second  // one attempt at one node
 	retryPause    = 100 * time.Millisecond
+	leaderPoll    = 20 * time.Millisecond
 	learnEvery    = time.Second
 	learnTimeout  = 5 * time.Second
 	// catchUp is how long Submit waits for a committed operation to appear in the
@@ -266,7 +267,11 @@ func (s *Service) decide(ctx context.Context, op *Op) (Result, error) {
 		}
 		s.setHint(leader)
 		s.cfg.Logger.Debug("registry operation failed; retrying", "asked", node, "leader", leader, "error", err)
-		if !wait.For(ctx, retryPause) {
+		pause := retryPause
+		if known := s.Leader(); s.HasReplica() && known != "" && known != node {
+			pause = leaderPoll
+		}
+		if !wait.For(ctx, pause) {
 			return Result{}, &Error{Effect: effect, Err: errors.Join(ctx.Err(), err)}
 		}
 	}
@@ -285,13 +290,13 @@ func unknown(err error) bool {
 	return true
 }
 
-// target returns the node for the given attempt. Attempts alternate between the last
-// known leader and each voter in turn.
+// target returns the node for the given attempt. A replica asks its leader. Other attempts
+// alternate between the last known leader and each voter in turn.
 func (s *Service) target(try int) string {
 	if s.Leads() {
 		return s.cfg.Node
 	}
-	if leader := s.Leader(); leader != "" && try%2 == 0 {
+	if leader := s.Leader(); leader != "" && (s.HasReplica() || try%2 == 0) {
 		return leader
 	}
 	voters := s.Presumed()
@@ -315,6 +320,11 @@ func (s *Service) ask(ctx context.Context, node string, op *Op) (Result, string,
 	if err != nil {
 		return Result{}, "", err
 	}
+	if s.HasReplica() {
+		var watching sync.WaitGroup
+		defer func() { cancel(); watching.Wait() }()
+		watching.Go(func() { s.awaitOtherLeader(ctx, node); cancel() })
+	}
 	var reply edgereelv1.RegistryReply
 	if err := meshcall.Ask(ctx, s.cfg.Mesh, node, MethodCommand, &edgereelv1.RegistryCommand{Version: messageVersion, Op: encoded}, &reply); err != nil {
 		return Result{}, "", err
@@ -330,6 +340,16 @@ func (s *Service) ask(ctx context.Context, node string, op *Op) (Result, string,
 	return res, "", err
 }
 
+// awaitOtherLeader returns when ctx is done or this node's replica follows another leader than node.
+// A call to a failed leader then ends with the election instead of its timeout.
+func (s *Service) awaitOtherLeader(ctx context.Context, node string) {
+	for wait.For(ctx, leaderPoll) {
+		if leader := s.Leader(); leader != "" && leader != node {
+			return
+		}
+	}
+}
+
 // lead sets the operation's timestamp and rules version, and commits it through this
 // node's Raft group.
 func (s *Service) lead(ctx context.Context, op *Op) (Result, string, error) {
@@ -342,7 +362,10 @@ func (s *Service) lead(ctx context.Context, op *Op) (Result, string, error) {
 		}
 	}
 	stamped := *op
-	stamped.AtMS, stamped.Version, stamped.Person = s.cfg.Now().UnixMilli(), s.rulesVersion(ctx, op.rulesNeeded()), person.Tidy(op.Person)
+	stamped.AtMS, stamped.Version, stamped.Person = s.cfg.Now().UnixMilli(), s.State().rules, person.Tidy(op.Person)
+	if op.AwardPot == nil { // a winner does not wait for a poll of the voters
+		stamped.Version = s.rulesVersion(ctx)
+	}
 	if stamped.Version < op.rulesNeeded() {
 		return Result{}, "", &consensus.Error{Effect: wallet.NotAppliedRetryable, Code: consensus.CodeUnavailable, Err: errors.New("a voter runs a build that does not know this operation")}
 	}

@@ -29,6 +29,8 @@ type State struct {
 	byToken bool
 	// keepsFirstDraws is true while an upgraded cluster keeps draw algorithm 1.
 	keepsFirstDraws bool
+	// keepsFirstCaps is true while it keeps cap rule 1.
+	keepsFirstCaps bool
 	// operators is shared between states, so a change replaces the map.
 	operators map[string]*wallet.Operator
 	placement *placement.Placement
@@ -245,8 +247,9 @@ type document struct {
 	// Reservations is encoded in the order of its keys.
 	Reservations map[string][]reservation `json:"reservations,omitempty"`
 	Pots         Pots                     `json:"pots,omitzero"`
-	// KeepsFirstDraws requires rules 6.
+	// KeepsFirstDraws and KeepsFirstCaps require rules 6.
 	KeepsFirstDraws bool `json:"keeps_first_draws,omitempty"`
+	KeepsFirstCaps  bool `json:"keeps_first_caps,omitempty"`
 }
 
 // Snapshot encodes the state. Equal states produce identical bytes.
@@ -256,7 +259,7 @@ func (s *State) Snapshot() ([]byte, error) {
 		doc.Version, doc.Rules = min(s.rules, newestDoc), s.rules
 	}
 	doc.Log, doc.ByToken, doc.Operators = slices.Collect(s.Events(0)), s.byToken, s.encodeOperators()
-	doc.Reservations, doc.Pots, doc.KeepsFirstDraws = s.reservations, s.pots, s.keepsFirstDraws
+	doc.Reservations, doc.Pots, doc.KeepsFirstDraws, doc.KeepsFirstCaps = s.reservations, s.pots, s.keepsFirstDraws, s.keepsFirstCaps
 	b, err := json.Marshal(doc)
 	if err != nil {
 		return nil, fmt.Errorf("encode registry: %w", err)
@@ -271,6 +274,9 @@ func (s *State) forLearner(rules uint32) ([]byte, error) {
 	c.trust, c.log, c.reservations, c.pots = nil, auditLog{}, nil, Pots{}
 	if rules < revisionRules {
 		c = *c.withoutRevisions()
+	}
+	if rules < capRules {
+		c.keepsFirstCaps, c.operators = false, c.olderOperators((*wallet.Operator).AtVersion8)
 	}
 	if rules < drawRules {
 		c.rules, c.keepsFirstDraws = min(c.rules, pinRules), false
@@ -301,7 +307,7 @@ func Restore(b []byte) (*State, error) {
 	s := NewState()
 	s.rules, s.seq, s.atMS, s.recent = max(doc.Rules, firstRules), doc.Seq, doc.AtMS, doc.Recent
 	s.trust, s.log, s.byToken = doc.Trust, s.log.with(doc.Log...), doc.ByToken
-	s.placement, s.reservations, s.pots, s.keepsFirstDraws = doc.Placement, doc.Reservations, doc.Pots, doc.KeepsFirstDraws
+	s.placement, s.reservations, s.pots, s.keepsFirstDraws, s.keepsFirstCaps = doc.Placement, doc.Reservations, doc.Pots, doc.KeepsFirstDraws, doc.KeepsFirstCaps
 	if err := s.restoreOperators(doc.Operators); err != nil {
 		return nil, fmt.Errorf("read registry: %w", err)
 	}

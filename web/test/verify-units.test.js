@@ -43,6 +43,7 @@ function stepOf(page, number) {
       presentation: Buffer.from(text("presentation"), "hex"),
       position: { walletSeq: big("walletSeq") },
       jackpotTerms: Buffer.from(text("terms"), "hex"),
+      jackpotPotMinor: big("potMinor"),
       jackpot: big("prizeMinor") ? { ...all(text, "pool tier"), prizeMinor: big("prizeMinor") } : undefined,
       freeRound: Object.values(free).some(Boolean) ? free : undefined,
     },

@@ -7,11 +7,12 @@
 package edgereelv1
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -1655,6 +1656,8 @@ type StatusResponse struct {
 	// The draw algorithm of new seeds once the release is activated. It is 0 until the node has read
 	// the registry, and up to v0.5.0.
 	DrawAlgorithm uint32 `protobuf:"varint,31,opt,name=draw_algorithm,json=drawAlgorithm,proto3" json:"draw_algorithm,omitempty"`
+	// The rule that decides capped jackpot tiers. It is 0 in the same cases.
+	CapRule       uint32 `protobuf:"varint,32,opt,name=cap_rule,json=capRule,proto3" json:"cap_rule,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1811,6 +1814,13 @@ func (x *StatusResponse) GetVersionFromSource() bool {
 func (x *StatusResponse) GetDrawAlgorithm() uint32 {
 	if x != nil {
 		return x.DrawAlgorithm
+	}
+	return 0
+}
+
+func (x *StatusResponse) GetCapRule() uint32 {
+	if x != nil {
+		return x.CapRule
 	}
 	return 0
 }
@@ -2851,7 +2861,7 @@ const file_edgereel_v1_audit_proto_rawDesc = "" +
 	"\x04node\x18\x01 \x01(\tR\x04node\"\x0f\n" +
 	"\rDrainResponse\"2\n" +
 	"\rStatusRequest\x12!\n" +
-	"\fwith_metrics\x18\x01 \x01(\bR\vwithMetrics\"\xa2\x05\n" +
+	"\fwith_metrics\x18\x01 \x01(\bR\vwithMetrics\"\xbd\x05\n" +
 	"\x0eStatusResponse\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x16\n" +
@@ -2871,7 +2881,8 @@ const file_edgereel_v1_audit_proto_rawDesc = "" +
 	"\adigests\x18\x14 \x01(\v2\x18.edgereel.v1.NodeDigestsR\adigests\x12+\n" +
 	"\x05links\x18\x19 \x03(\v2\x15.edgereel.v1.MeshLinkR\x05links\x12.\n" +
 	"\x13version_from_source\x18\x1e \x01(\bR\x11versionFromSource\x12%\n" +
-	"\x0edraw_algorithm\x18\x1f \x01(\rR\rdrawAlgorithm\"\x83\x01\n" +
+	"\x0edraw_algorithm\x18\x1f \x01(\rR\rdrawAlgorithm\x12\x19\n" +
+	"\bcap_rule\x18  \x01(\rR\acapRule\"\x83\x01\n" +
 	"\vNodeDigests\x12\x16\n" +
 	"\x06binary\x18\x01 \x01(\tR\x06binary\x12\x1a\n" +
 	"\bsettings\x18\x02 \x01(\tR\bsettings\x12$\n" +
@@ -2978,48 +2989,51 @@ func file_edgereel_v1_audit_proto_rawDescGZIP() []byte {
 	return file_edgereel_v1_audit_proto_rawDescData
 }
 
-var file_edgereel_v1_audit_proto_msgTypes = make([]protoimpl.MessageInfo, 37)
-var file_edgereel_v1_audit_proto_goTypes = []any{
-	(*GetShardsRequest)(nil),      // 0: edgereel.v1.GetShardsRequest
-	(*GetShardsResponse)(nil),     // 1: edgereel.v1.GetShardsResponse
-	(*ShardHead)(nil),             // 2: edgereel.v1.ShardHead
-	(*PrunedHistory)(nil),         // 3: edgereel.v1.PrunedHistory
-	(*SequenceRange)(nil),         // 4: edgereel.v1.SequenceRange
-	(*CurrencySum)(nil),           // 5: edgereel.v1.CurrencySum
-	(*HashAtRequest)(nil),         // 6: edgereel.v1.HashAtRequest
-	(*HashAtResponse)(nil),        // 7: edgereel.v1.HashAtResponse
-	(*ReadJournalRequest)(nil),    // 8: edgereel.v1.ReadJournalRequest
-	(*ReadJournalResponse)(nil),   // 9: edgereel.v1.ReadJournalResponse
-	(*JournalEntry)(nil),          // 10: edgereel.v1.JournalEntry
-	(*ReplayRequest)(nil),         // 11: edgereel.v1.ReplayRequest
-	(*ReplayResponse)(nil),        // 12: edgereel.v1.ReplayResponse
-	(*ReplayMismatch)(nil),        // 13: edgereel.v1.ReplayMismatch
-	(*ExportRoundRequest)(nil),    // 14: edgereel.v1.ExportRoundRequest
-	(*ExportRoundResponse)(nil),   // 15: edgereel.v1.ExportRoundResponse
-	(*GetCheckpointRequest)(nil),  // 16: edgereel.v1.GetCheckpointRequest
-	(*GetCheckpointResponse)(nil), // 17: edgereel.v1.GetCheckpointResponse
-	(*ConsistencyProof)(nil),      // 18: edgereel.v1.ConsistencyProof
-	(*AddVoterRequest)(nil),       // 19: edgereel.v1.AddVoterRequest
-	(*AddVoterResponse)(nil),      // 20: edgereel.v1.AddVoterResponse
-	(*RemoveVoterRequest)(nil),    // 21: edgereel.v1.RemoveVoterRequest
-	(*RemoveVoterResponse)(nil),   // 22: edgereel.v1.RemoveVoterResponse
-	(*DrainRequest)(nil),          // 23: edgereel.v1.DrainRequest
-	(*DrainResponse)(nil),         // 24: edgereel.v1.DrainResponse
-	(*StatusRequest)(nil),         // 25: edgereel.v1.StatusRequest
-	(*StatusResponse)(nil),        // 26: edgereel.v1.StatusResponse
-	(*NodeDigests)(nil),           // 27: edgereel.v1.NodeDigests
-	(*GroupHealth)(nil),           // 28: edgereel.v1.GroupHealth
-	(*VoterHealth)(nil),           // 29: edgereel.v1.VoterHealth
-	(*CatchUp)(nil),               // 30: edgereel.v1.CatchUp
-	(*MeshLink)(nil),              // 31: edgereel.v1.MeshLink
-	(*ModuleStatus)(nil),          // 32: edgereel.v1.ModuleStatus
-	(*RegistryStatus)(nil),        // 33: edgereel.v1.RegistryStatus
-	(*Member)(nil),                // 34: edgereel.v1.Member
-	(*ShardStatus)(nil),           // 35: edgereel.v1.ShardStatus
-	(*ShardLoad)(nil),             // 36: edgereel.v1.ShardLoad
-	(*JackpotAccount)(nil),        // 37: edgereel.v1.JackpotAccount
-	(*JackpotCounter)(nil),        // 38: edgereel.v1.JackpotCounter
-}
+var (
+	file_edgereel_v1_audit_proto_msgTypes = make([]protoimpl.MessageInfo, 37)
+	file_edgereel_v1_audit_proto_goTypes  = []any{
+		(*GetShardsRequest)(nil),      // 0: edgereel.v1.GetShardsRequest
+		(*GetShardsResponse)(nil),     // 1: edgereel.v1.GetShardsResponse
+		(*ShardHead)(nil),             // 2: edgereel.v1.ShardHead
+		(*PrunedHistory)(nil),         // 3: edgereel.v1.PrunedHistory
+		(*SequenceRange)(nil),         // 4: edgereel.v1.SequenceRange
+		(*CurrencySum)(nil),           // 5: edgereel.v1.CurrencySum
+		(*HashAtRequest)(nil),         // 6: edgereel.v1.HashAtRequest
+		(*HashAtResponse)(nil),        // 7: edgereel.v1.HashAtResponse
+		(*ReadJournalRequest)(nil),    // 8: edgereel.v1.ReadJournalRequest
+		(*ReadJournalResponse)(nil),   // 9: edgereel.v1.ReadJournalResponse
+		(*JournalEntry)(nil),          // 10: edgereel.v1.JournalEntry
+		(*ReplayRequest)(nil),         // 11: edgereel.v1.ReplayRequest
+		(*ReplayResponse)(nil),        // 12: edgereel.v1.ReplayResponse
+		(*ReplayMismatch)(nil),        // 13: edgereel.v1.ReplayMismatch
+		(*ExportRoundRequest)(nil),    // 14: edgereel.v1.ExportRoundRequest
+		(*ExportRoundResponse)(nil),   // 15: edgereel.v1.ExportRoundResponse
+		(*GetCheckpointRequest)(nil),  // 16: edgereel.v1.GetCheckpointRequest
+		(*GetCheckpointResponse)(nil), // 17: edgereel.v1.GetCheckpointResponse
+		(*ConsistencyProof)(nil),      // 18: edgereel.v1.ConsistencyProof
+		(*AddVoterRequest)(nil),       // 19: edgereel.v1.AddVoterRequest
+		(*AddVoterResponse)(nil),      // 20: edgereel.v1.AddVoterResponse
+		(*RemoveVoterRequest)(nil),    // 21: edgereel.v1.RemoveVoterRequest
+		(*RemoveVoterResponse)(nil),   // 22: edgereel.v1.RemoveVoterResponse
+		(*DrainRequest)(nil),          // 23: edgereel.v1.DrainRequest
+		(*DrainResponse)(nil),         // 24: edgereel.v1.DrainResponse
+		(*StatusRequest)(nil),         // 25: edgereel.v1.StatusRequest
+		(*StatusResponse)(nil),        // 26: edgereel.v1.StatusResponse
+		(*NodeDigests)(nil),           // 27: edgereel.v1.NodeDigests
+		(*GroupHealth)(nil),           // 28: edgereel.v1.GroupHealth
+		(*VoterHealth)(nil),           // 29: edgereel.v1.VoterHealth
+		(*CatchUp)(nil),               // 30: edgereel.v1.CatchUp
+		(*MeshLink)(nil),              // 31: edgereel.v1.MeshLink
+		(*ModuleStatus)(nil),          // 32: edgereel.v1.ModuleStatus
+		(*RegistryStatus)(nil),        // 33: edgereel.v1.RegistryStatus
+		(*Member)(nil),                // 34: edgereel.v1.Member
+		(*ShardStatus)(nil),           // 35: edgereel.v1.ShardStatus
+		(*ShardLoad)(nil),             // 36: edgereel.v1.ShardLoad
+		(*JackpotAccount)(nil),        // 37: edgereel.v1.JackpotAccount
+		(*JackpotCounter)(nil),        // 38: edgereel.v1.JackpotCounter
+	}
+)
+
 var file_edgereel_v1_audit_proto_depIdxs = []int32{
 	2,  // 0: edgereel.v1.GetShardsResponse.shards:type_name -> edgereel.v1.ShardHead
 	37, // 1: edgereel.v1.GetShardsResponse.jackpots:type_name -> edgereel.v1.JackpotAccount

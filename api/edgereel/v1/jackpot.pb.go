@@ -7,11 +7,12 @@
 package edgereelv1
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -124,7 +125,9 @@ type JackpotTier struct {
 	// The mean turnover between wins. A round wins with the probability cost / odds_minor.
 	OddsMinor int64 `protobuf:"varint,4,opt,name=odds_minor,json=oddsMinor,proto3" json:"odds_minor,omitempty"`
 	// The amount by which the pot must drop.
-	CapMinor      int64 `protobuf:"varint,5,opt,name=cap_minor,json=capMinor,proto3" json:"cap_minor,omitempty"`
+	CapMinor int64 `protobuf:"varint,5,opt,name=cap_minor,json=capMinor,proto3" json:"cap_minor,omitempty"`
+	// An optional name for players, in any script and of at most 64 bytes. It can change.
+	DisplayName   string `protobuf:"bytes,6,opt,name=display_name,json=displayName,proto3" json:"display_name,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -194,6 +197,13 @@ func (x *JackpotTier) GetCapMinor() int64 {
 	return 0
 }
 
+func (x *JackpotTier) GetDisplayName() string {
+	if x != nil {
+		return x.DisplayName
+	}
+	return ""
+}
+
 // Jackpot is what players may know about a pool.
 type Jackpot struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
@@ -207,7 +217,9 @@ type Jackpot struct {
 	// The part of a round's cost above this neither contributes nor raises the chance.
 	MaxCostMinor int64 `protobuf:"varint,6,opt,name=max_cost_minor,json=maxCostMinor,proto3" json:"max_cost_minor,omitempty"`
 	// One for each tier, in the same order.
-	Pots          []*JackpotPot `protobuf:"bytes,7,rep,name=pots,proto3" json:"pots,omitempty"`
+	Pots []*JackpotPot `protobuf:"bytes,7,rep,name=pots,proto3" json:"pots,omitempty"`
+	// The rule that decides the capped tiers, which is 1 or 2. It is 0 if no tier has a cap, and up to v0.5.0.
+	CapRule       uint32 `protobuf:"varint,8,opt,name=cap_rule,json=capRule,proto3" json:"cap_rule,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -289,6 +301,13 @@ func (x *Jackpot) GetPots() []*JackpotPot {
 		return x.Pots
 	}
 	return nil
+}
+
+func (x *Jackpot) GetCapRule() uint32 {
+	if x != nil {
+		return x.CapRule
+	}
+	return 0
 }
 
 type JackpotPot struct {
@@ -564,13 +583,15 @@ type JackpotAccount struct {
 	RemovedMinor int64 `protobuf:"varint,9,opt,name=removed_minor,json=removedMinor,proto3" json:"removed_minor,omitempty"`
 	// Contributions that restores have undone. The operator funds them.
 	Restored *JackpotAmount `protobuf:"bytes,10,opt,name=restored,proto3" json:"restored,omitempty"`
-	// What left the pot, but is in no wallet after a restore.
+	// What left the pot, but is in no wallet, after all restores together.
 	UnpaidMinor int64  `protobuf:"varint,11,opt,name=unpaid_minor,json=unpaidMinor,proto3" json:"unpaid_minor,omitempty"`
 	Wins        uint64 `protobuf:"varint,12,opt,name=wins,proto3" json:"wins,omitempty"`
 	// Oldest first.
-	Changes       []*JackpotChange `protobuf:"bytes,13,rep,name=changes,proto3" json:"changes,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Changes []*JackpotChange `protobuf:"bytes,13,rep,name=changes,proto3" json:"changes,omitempty"`
+	// What restores have added to unpaid_minor since the pool last took rounds. It is 0 once the pool is resumed.
+	UnreconciledMinor int64 `protobuf:"varint,14,opt,name=unreconciled_minor,json=unreconciledMinor,proto3" json:"unreconciled_minor,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *JackpotAccount) Reset() {
@@ -694,6 +715,13 @@ func (x *JackpotAccount) GetChanges() []*JackpotChange {
 	return nil
 }
 
+func (x *JackpotAccount) GetUnreconciledMinor() int64 {
+	if x != nil {
+		return x.UnreconciledMinor
+	}
+	return 0
+}
+
 // JackpotCounter is what one shard has put into a pot and paid from it.
 type JackpotCounter struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
@@ -703,6 +731,8 @@ type JackpotCounter struct {
 	PaidMinor     int64  `protobuf:"varint,3,opt,name=paid_minor,json=paidMinor,proto3" json:"paid_minor,omitempty"`
 	PaidToMinor   int64  `protobuf:"varint,4,opt,name=paid_to_minor,json=paidToMinor,proto3" json:"paid_to_minor,omitempty"`
 	WaitingClaims uint32 `protobuf:"varint,5,opt,name=waiting_claims,json=waitingClaims,proto3" json:"waiting_claims,omitempty"`
+	// What the shard knows to have gone into the pot from elsewhere. It is set only under cap rule 2.
+	OthersMinor   *int64 `protobuf:"varint,6,opt,name=others_minor,json=othersMinor,proto3,oneof" json:"others_minor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -768,6 +798,13 @@ func (x *JackpotCounter) GetPaidToMinor() int64 {
 func (x *JackpotCounter) GetWaitingClaims() uint32 {
 	if x != nil {
 		return x.WaitingClaims
+	}
+	return 0
+}
+
+func (x *JackpotCounter) GetOthersMinor() int64 {
+	if x != nil && x.OthersMinor != nil {
+		return *x.OthersMinor
 	}
 	return 0
 }
@@ -1211,7 +1248,7 @@ const file_edgereel_v1_jackpot_proto_rawDesc = "" +
 	"\bcurrency\x18\x03 \x01(\tR\bcurrency\x12\x14\n" +
 	"\x05games\x18\x04 \x03(\tR\x05games\x12.\n" +
 	"\x05tiers\x18\x05 \x03(\v2\x18.edgereel.v1.JackpotTierR\x05tiers\x12\x16\n" +
-	"\x06paused\x18\x06 \x01(\bR\x06paused\"\x97\x01\n" +
+	"\x06paused\x18\x06 \x01(\bR\x06paused\"\xba\x01\n" +
 	"\vJackpotTier\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x19\n" +
 	"\brate_ppm\x18\x02 \x01(\x03R\aratePpm\x12\x1d\n" +
@@ -1219,7 +1256,8 @@ const file_edgereel_v1_jackpot_proto_rawDesc = "" +
 	"seed_minor\x18\x03 \x01(\x03R\tseedMinor\x12\x1d\n" +
 	"\n" +
 	"odds_minor\x18\x04 \x01(\x03R\toddsMinor\x12\x1b\n" +
-	"\tcap_minor\x18\x05 \x01(\x03R\bcapMinor\"\xec\x01\n" +
+	"\tcap_minor\x18\x05 \x01(\x03R\bcapMinor\x12!\n" +
+	"\fdisplay_name\x18\x06 \x01(\tR\vdisplayName\"\x87\x02\n" +
 	"\aJackpot\x12,\n" +
 	"\x04pool\x18\x01 \x01(\v2\x18.edgereel.v1.JackpotPoolR\x04pool\x12\x1a\n" +
 	"\boperator\x18\x02 \x01(\tR\boperator\x12\x1a\n" +
@@ -1227,7 +1265,8 @@ const file_edgereel_v1_jackpot_proto_rawDesc = "" +
 	"\x06status\x18\x04 \x01(\tR\x06status\x12\x10\n" +
 	"\x03rtp\x18\x05 \x01(\tR\x03rtp\x12$\n" +
 	"\x0emax_cost_minor\x18\x06 \x01(\x03R\fmaxCostMinor\x12+\n" +
-	"\x04pots\x18\a \x03(\v2\x17.edgereel.v1.JackpotPotR\x04pots\"\x7f\n" +
+	"\x04pots\x18\a \x03(\v2\x17.edgereel.v1.JackpotPotR\x04pots\x12\x19\n" +
+	"\bcap_rule\x18\b \x01(\rR\acapRule\"\x7f\n" +
 	"\n" +
 	"JackpotPot\x12\x12\n" +
 	"\x04tier\x18\x01 \x01(\tR\x04tier\x12!\n" +
@@ -1246,7 +1285,7 @@ const file_edgereel_v1_jackpot_proto_rawDesc = "" +
 	"\x04tier\x18\x04 \x01(\tR\x04tier\"=\n" +
 	"\rJackpotAmount\x12\x14\n" +
 	"\x05minor\x18\x01 \x01(\x03R\x05minor\x12\x16\n" +
-	"\x06micros\x18\x02 \x01(\x03R\x06micros\"\xea\x04\n" +
+	"\x06micros\x18\x02 \x01(\x03R\x06micros\"\x99\x05\n" +
 	"\x0eJackpotAccount\x12+\n" +
 	"\x03pot\x18\x01 \x01(\v2\x19.edgereel.v1.JackpotPotIdR\x03pot\x12\x1a\n" +
 	"\bexponent\x18\x02 \x01(\rR\bexponent\x12\x14\n" +
@@ -1264,17 +1303,20 @@ const file_edgereel_v1_jackpot_proto_rawDesc = "" +
 	" \x01(\v2\x1a.edgereel.v1.JackpotAmountR\brestored\x12!\n" +
 	"\funpaid_minor\x18\v \x01(\x03R\vunpaidMinor\x12\x12\n" +
 	"\x04wins\x18\f \x01(\x04R\x04wins\x124\n" +
-	"\achanges\x18\r \x03(\v2\x1a.edgereel.v1.JackpotChangeR\achanges\x1aW\n" +
+	"\achanges\x18\r \x03(\v2\x1a.edgereel.v1.JackpotChangeR\achanges\x12-\n" +
+	"\x12unreconciled_minor\x18\x0e \x01(\x03R\x11unreconciledMinor\x1aW\n" +
 	"\rReadingsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\rR\x03key\x120\n" +
-	"\x05value\x18\x02 \x01(\v2\x1a.edgereel.v1.JackpotAmountR\x05value:\x028\x01\"\xe5\x01\n" +
+	"\x05value\x18\x02 \x01(\v2\x1a.edgereel.v1.JackpotAmountR\x05value:\x028\x01\"\x9e\x02\n" +
 	"\x0eJackpotCounter\x12+\n" +
 	"\x03pot\x18\x01 \x01(\v2\x19.edgereel.v1.JackpotPotIdR\x03pot\x12<\n" +
 	"\vcontributed\x18\x02 \x01(\v2\x1a.edgereel.v1.JackpotAmountR\vcontributed\x12\x1d\n" +
 	"\n" +
 	"paid_minor\x18\x03 \x01(\x03R\tpaidMinor\x12\"\n" +
 	"\rpaid_to_minor\x18\x04 \x01(\x03R\vpaidToMinor\x12%\n" +
-	"\x0ewaiting_claims\x18\x05 \x01(\rR\rwaitingClaims\"\xf3\x01\n" +
+	"\x0ewaiting_claims\x18\x05 \x01(\rR\rwaitingClaims\x12&\n" +
+	"\fothers_minor\x18\x06 \x01(\x03H\x00R\vothersMinor\x88\x01\x01B\x0f\n" +
+	"\r_others_minor\"\xf3\x01\n" +
 	"\n" +
 	"JackpotWin\x12+\n" +
 	"\x03pot\x18\x01 \x01(\v2\x19.edgereel.v1.JackpotPotIdR\x03pot\x12\x16\n" +
@@ -1325,25 +1367,28 @@ func file_edgereel_v1_jackpot_proto_rawDescGZIP() []byte {
 	return file_edgereel_v1_jackpot_proto_rawDescData
 }
 
-var file_edgereel_v1_jackpot_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
-var file_edgereel_v1_jackpot_proto_goTypes = []any{
-	(*JackpotPool)(nil),             // 0: edgereel.v1.JackpotPool
-	(*JackpotTier)(nil),             // 1: edgereel.v1.JackpotTier
-	(*Jackpot)(nil),                 // 2: edgereel.v1.Jackpot
-	(*JackpotPot)(nil),              // 3: edgereel.v1.JackpotPot
-	(*JackpotPrize)(nil),            // 4: edgereel.v1.JackpotPrize
-	(*JackpotPotId)(nil),            // 5: edgereel.v1.JackpotPotId
-	(*JackpotAmount)(nil),           // 6: edgereel.v1.JackpotAmount
-	(*JackpotAccount)(nil),          // 7: edgereel.v1.JackpotAccount
-	(*JackpotCounter)(nil),          // 8: edgereel.v1.JackpotCounter
-	(*JackpotWin)(nil),              // 9: edgereel.v1.JackpotWin
-	(*JackpotContribution)(nil),     // 10: edgereel.v1.JackpotContribution
-	(*JackpotAdjustment)(nil),       // 11: edgereel.v1.JackpotAdjustment
-	(*JackpotAdjustmentStatus)(nil), // 12: edgereel.v1.JackpotAdjustmentStatus
-	(*JackpotChange)(nil),           // 13: edgereel.v1.JackpotChange
-	(*JackpotPools)(nil),            // 14: edgereel.v1.JackpotPools
-	nil,                             // 15: edgereel.v1.JackpotAccount.ReadingsEntry
-}
+var (
+	file_edgereel_v1_jackpot_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
+	file_edgereel_v1_jackpot_proto_goTypes  = []any{
+		(*JackpotPool)(nil),             // 0: edgereel.v1.JackpotPool
+		(*JackpotTier)(nil),             // 1: edgereel.v1.JackpotTier
+		(*Jackpot)(nil),                 // 2: edgereel.v1.Jackpot
+		(*JackpotPot)(nil),              // 3: edgereel.v1.JackpotPot
+		(*JackpotPrize)(nil),            // 4: edgereel.v1.JackpotPrize
+		(*JackpotPotId)(nil),            // 5: edgereel.v1.JackpotPotId
+		(*JackpotAmount)(nil),           // 6: edgereel.v1.JackpotAmount
+		(*JackpotAccount)(nil),          // 7: edgereel.v1.JackpotAccount
+		(*JackpotCounter)(nil),          // 8: edgereel.v1.JackpotCounter
+		(*JackpotWin)(nil),              // 9: edgereel.v1.JackpotWin
+		(*JackpotContribution)(nil),     // 10: edgereel.v1.JackpotContribution
+		(*JackpotAdjustment)(nil),       // 11: edgereel.v1.JackpotAdjustment
+		(*JackpotAdjustmentStatus)(nil), // 12: edgereel.v1.JackpotAdjustmentStatus
+		(*JackpotChange)(nil),           // 13: edgereel.v1.JackpotChange
+		(*JackpotPools)(nil),            // 14: edgereel.v1.JackpotPools
+		nil,                             // 15: edgereel.v1.JackpotAccount.ReadingsEntry
+	}
+)
+
 var file_edgereel_v1_jackpot_proto_depIdxs = []int32{
 	1,  // 0: edgereel.v1.JackpotPool.tiers:type_name -> edgereel.v1.JackpotTier
 	0,  // 1: edgereel.v1.Jackpot.pool:type_name -> edgereel.v1.JackpotPool
@@ -1375,6 +1420,7 @@ func file_edgereel_v1_jackpot_proto_init() {
 	if File_edgereel_v1_jackpot_proto != nil {
 		return
 	}
+	file_edgereel_v1_jackpot_proto_msgTypes[8].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

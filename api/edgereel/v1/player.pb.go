@@ -7,11 +7,12 @@
 package edgereelv1
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -794,9 +795,12 @@ type PlayResponse struct {
 	// of the first step's win_minor. The presentation does not include it.
 	Jackpot *JackpotPrize `protobuf:"bytes,22,opt,name=jackpot,proto3" json:"jackpot,omitempty"`
 	// The encoded tiers that this step was drawn against, for verifiers; see wallet/FORMAT.md.
-	JackpotTerms  []byte `protobuf:"bytes,23,opt,name=jackpot_terms,json=jackpotTerms,proto3" json:"jackpot_terms,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	JackpotTerms []byte `protobuf:"bytes,23,opt,name=jackpot_terms,json=jackpotTerms,proto3" json:"jackpot_terms,omitempty"`
+	// Under cap rule 2, the amount by which the ledger decided a capped tier, for verifiers. It is 0
+	// if the draw could not win such a tier at any amount.
+	JackpotPotMinor int64 `protobuf:"varint,24,opt,name=jackpot_pot_minor,json=jackpotPotMinor,proto3" json:"jackpot_pot_minor,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *PlayResponse) Reset() {
@@ -988,6 +992,13 @@ func (x *PlayResponse) GetJackpotTerms() []byte {
 		return x.JackpotTerms
 	}
 	return nil
+}
+
+func (x *PlayResponse) GetJackpotPotMinor() int64 {
+	if x != nil {
+		return x.JackpotPotMinor
+	}
+	return 0
 }
 
 // FreeRoundStep describes a step of a free round.
@@ -1310,7 +1321,7 @@ const file_edgereel_v1_player_proto_rawDesc = "" +
 	"\x06choice\x18\a \x01(\rR\x06choice\x12\x19\n" +
 	"\bgrant_id\x18\b \x01(\tR\agrantId\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\t \x01(\tR\trequestId\"\xf0\x06\n" +
+	"request_id\x18\t \x01(\tR\trequestId\"\x9c\a\n" +
 	"\fPlayResponse\x12\x1b\n" +
 	"\twin_minor\x18\x01 \x01(\x03R\bwinMinor\x12#\n" +
 	"\rbalance_minor\x18\x02 \x01(\x03R\fbalanceMinor\x121\n" +
@@ -1340,7 +1351,8 @@ const file_edgereel_v1_player_proto_rawDesc = "" +
 	"\x0ecarry_fraction\x18\x14 \x01(\x03R\rcarryFraction\x12!\n" +
 	"\fcasino_round\x18\x15 \x01(\tR\vcasinoRound\x123\n" +
 	"\ajackpot\x18\x16 \x01(\v2\x19.edgereel.v1.JackpotPrizeR\ajackpot\x12#\n" +
-	"\rjackpot_terms\x18\x17 \x01(\fR\fjackpotTerms\"\xbd\x01\n" +
+	"\rjackpot_terms\x18\x17 \x01(\fR\fjackpotTerms\x12*\n" +
+	"\x11jackpot_pot_minor\x18\x18 \x01(\x03R\x0fjackpotPotMinor\"\xbd\x01\n" +
 	"\rFreeRoundStep\x12\x19\n" +
 	"\bgrant_id\x18\x01 \x01(\tR\agrantId\x12\x1f\n" +
 	"\vrounds_left\x18\x02 \x01(\rR\n" +
@@ -1383,29 +1395,32 @@ func file_edgereel_v1_player_proto_rawDescGZIP() []byte {
 	return file_edgereel_v1_player_proto_rawDescData
 }
 
-var file_edgereel_v1_player_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
-var file_edgereel_v1_player_proto_goTypes = []any{
-	(*GetWalletRequest)(nil),     // 0: edgereel.v1.GetWalletRequest
-	(*GetWalletResponse)(nil),    // 1: edgereel.v1.GetWalletResponse
-	(*ListGamesRequest)(nil),     // 2: edgereel.v1.ListGamesRequest
-	(*ListGamesResponse)(nil),    // 3: edgereel.v1.ListGamesResponse
-	(*Game)(nil),                 // 4: edgereel.v1.Game
-	(*Action)(nil),               // 5: edgereel.v1.Action
-	(*Mode)(nil),                 // 6: edgereel.v1.Mode
-	(*OpenSessionRequest)(nil),   // 7: edgereel.v1.OpenSessionRequest
-	(*OpenSessionResponse)(nil),  // 8: edgereel.v1.OpenSessionResponse
-	(*PlayRequest)(nil),          // 9: edgereel.v1.PlayRequest
-	(*PlayResponse)(nil),         // 10: edgereel.v1.PlayResponse
-	(*FreeRoundStep)(nil),        // 11: edgereel.v1.FreeRoundStep
-	(*LookUpStepRequest)(nil),    // 12: edgereel.v1.LookUpStepRequest
-	(*CloseSessionRequest)(nil),  // 13: edgereel.v1.CloseSessionRequest
-	(*CloseSessionResponse)(nil), // 14: edgereel.v1.CloseSessionResponse
-	(*Wallet)(nil),               // 15: edgereel.v1.Wallet
-	(*Position)(nil),             // 16: edgereel.v1.Position
-	(*Session)(nil),              // 17: edgereel.v1.Session
-	(*RealityCheck)(nil),         // 18: edgereel.v1.RealityCheck
-	(*JackpotPrize)(nil),         // 19: edgereel.v1.JackpotPrize
-}
+var (
+	file_edgereel_v1_player_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
+	file_edgereel_v1_player_proto_goTypes  = []any{
+		(*GetWalletRequest)(nil),     // 0: edgereel.v1.GetWalletRequest
+		(*GetWalletResponse)(nil),    // 1: edgereel.v1.GetWalletResponse
+		(*ListGamesRequest)(nil),     // 2: edgereel.v1.ListGamesRequest
+		(*ListGamesResponse)(nil),    // 3: edgereel.v1.ListGamesResponse
+		(*Game)(nil),                 // 4: edgereel.v1.Game
+		(*Action)(nil),               // 5: edgereel.v1.Action
+		(*Mode)(nil),                 // 6: edgereel.v1.Mode
+		(*OpenSessionRequest)(nil),   // 7: edgereel.v1.OpenSessionRequest
+		(*OpenSessionResponse)(nil),  // 8: edgereel.v1.OpenSessionResponse
+		(*PlayRequest)(nil),          // 9: edgereel.v1.PlayRequest
+		(*PlayResponse)(nil),         // 10: edgereel.v1.PlayResponse
+		(*FreeRoundStep)(nil),        // 11: edgereel.v1.FreeRoundStep
+		(*LookUpStepRequest)(nil),    // 12: edgereel.v1.LookUpStepRequest
+		(*CloseSessionRequest)(nil),  // 13: edgereel.v1.CloseSessionRequest
+		(*CloseSessionResponse)(nil), // 14: edgereel.v1.CloseSessionResponse
+		(*Wallet)(nil),               // 15: edgereel.v1.Wallet
+		(*Position)(nil),             // 16: edgereel.v1.Position
+		(*Session)(nil),              // 17: edgereel.v1.Session
+		(*RealityCheck)(nil),         // 18: edgereel.v1.RealityCheck
+		(*JackpotPrize)(nil),         // 19: edgereel.v1.JackpotPrize
+	}
+)
+
 var file_edgereel_v1_player_proto_depIdxs = []int32{
 	15, // 0: edgereel.v1.GetWalletResponse.wallet:type_name -> edgereel.v1.Wallet
 	16, // 1: edgereel.v1.GetWalletResponse.position:type_name -> edgereel.v1.Position

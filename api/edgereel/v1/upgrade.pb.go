@@ -7,11 +7,12 @@
 package edgereelv1
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -28,6 +29,8 @@ type HoldRequest struct {
 	// If this is 2, the call leaves the hold alone, and switches an activated cluster to that draw
 	// algorithm permanently. Call a voter. Nodes up to v0.5.0 ignore it, so check their status afterwards.
 	DrawAlgorithm *uint32 `protobuf:"varint,2,opt,name=draw_algorithm,json=drawAlgorithm,proto3,oneof" json:"draw_algorithm,omitempty"`
+	// Like draw_algorithm, for the rule that decides capped jackpot tiers.
+	CapRule       *uint32 `protobuf:"varint,3,opt,name=cap_rule,json=capRule,proto3,oneof" json:"cap_rule,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -72,6 +75,13 @@ func (x *HoldRequest) GetHeld() bool {
 func (x *HoldRequest) GetDrawAlgorithm() uint32 {
 	if x != nil && x.DrawAlgorithm != nil {
 		return *x.DrawAlgorithm
+	}
+	return 0
+}
+
+func (x *HoldRequest) GetCapRule() uint32 {
+	if x != nil && x.CapRule != nil {
+		return *x.CapRule
 	}
 	return 0
 }
@@ -126,11 +136,13 @@ var File_edgereel_v1_upgrade_proto protoreflect.FileDescriptor
 
 const file_edgereel_v1_upgrade_proto_rawDesc = "" +
 	"\n" +
-	"\x19edgereel/v1/upgrade.proto\x12\vedgereel.v1\"`\n" +
+	"\x19edgereel/v1/upgrade.proto\x12\vedgereel.v1\"\x8d\x01\n" +
 	"\vHoldRequest\x12\x12\n" +
 	"\x04held\x18\x01 \x01(\bR\x04held\x12*\n" +
-	"\x0edraw_algorithm\x18\x02 \x01(\rH\x00R\rdrawAlgorithm\x88\x01\x01B\x11\n" +
-	"\x0f_draw_algorithm\"(\n" +
+	"\x0edraw_algorithm\x18\x02 \x01(\rH\x00R\rdrawAlgorithm\x88\x01\x01\x12\x1e\n" +
+	"\bcap_rule\x18\x03 \x01(\rH\x01R\acapRule\x88\x01\x01B\x11\n" +
+	"\x0f_draw_algorithmB\v\n" +
+	"\t_cap_rule\"(\n" +
 	"\fHoldResponse\x12\x18\n" +
 	"\apending\x18\x01 \x03(\rR\apending2M\n" +
 	"\x0eUpgradeService\x12;\n" +
@@ -148,11 +160,14 @@ func file_edgereel_v1_upgrade_proto_rawDescGZIP() []byte {
 	return file_edgereel_v1_upgrade_proto_rawDescData
 }
 
-var file_edgereel_v1_upgrade_proto_msgTypes = make([]protoimpl.MessageInfo, 2)
-var file_edgereel_v1_upgrade_proto_goTypes = []any{
-	(*HoldRequest)(nil),  // 0: edgereel.v1.HoldRequest
-	(*HoldResponse)(nil), // 1: edgereel.v1.HoldResponse
-}
+var (
+	file_edgereel_v1_upgrade_proto_msgTypes = make([]protoimpl.MessageInfo, 2)
+	file_edgereel_v1_upgrade_proto_goTypes  = []any{
+		(*HoldRequest)(nil),  // 0: edgereel.v1.HoldRequest
+		(*HoldResponse)(nil), // 1: edgereel.v1.HoldResponse
+	}
+)
+
 var file_edgereel_v1_upgrade_proto_depIdxs = []int32{
 	0, // 0: edgereel.v1.UpgradeService.Hold:input_type -> edgereel.v1.HoldRequest
 	1, // 1: edgereel.v1.UpgradeService.Hold:output_type -> edgereel.v1.HoldResponse

@@ -24,6 +24,8 @@ func TestReleased_ProgramsAfterUpgrade(t *testing.T) {
 		algorithm := 2
 		if r == released.V040 {
 			algorithm = 1
+		} else {
+			h.setCappedPool()
 		}
 		h.playAndAudit(r.Program(t), algorithm)
 
@@ -45,8 +47,33 @@ func TestReleased_ProgramsAfterUpgrade(t *testing.T) {
 		if r == released.V040 {
 			h.expectLostPinsNamed()
 			h.switchDrawsBetweenRestores()
+		} else {
+			h.switchCapRule()
 		}
 	})
+}
+
+// setCappedPool adds a tier whose pot drops every few rounds.
+func (h *hosts) setCappedPool() {
+	path := filepath.Join(h.t.TempDir(), "jackpots.yaml")
+	write(h.t, path, []byte(`jackpots: [{id: gold, currency: EUR, games: [harbor-lines], tiers: [{name: grand, rate_ppm: 20000, seed_minor: 1, cap_minor: 101}]}]`))
+	h.ok(h.run("operator", "catalogue", "set", "demo", path, "--reason", "launch"))
+}
+
+// switchCapRule checks that the rounds of both rules verify in one pot.
+func (h *hosts) switchCapRule() {
+	if advice := h.run("doctor").stdout; !strings.Contains(advice, "--cap-rule 2") {
+		h.t.Errorf("with cap rule 1, doctor reports:\n%s", advice)
+	}
+	for range 2 {
+		h.ok(h.run("cluster", "activate", "--cap-rule", "2"))
+	}
+	h.expectOutput("cap rule changed", "cluster", "audit-log")
+	if advice := h.run("doctor").stdout; strings.Contains(advice, "--cap-rule") {
+		h.t.Errorf("after the switch, doctor reports:\n%s", advice)
+	}
+	h.playAndAudit(h.bin, 2)
+	h.expectOutput("how soon the shards learned", "ledger", "verify")
 }
 
 func (h *hosts) expectOutput(want string, args ...string) {

@@ -25,6 +25,8 @@ type Tier struct {
 	SeedMinor Integer `json:"seed_minor" yaml:"seed_minor"`                     // the amount at which the pot starts
 	OddsMinor Integer `json:"odds_minor,omitempty" yaml:"odds_minor,omitempty"` // the mean turnover between wins
 	CapMinor  Integer `json:"cap_minor,omitempty" yaml:"cap_minor,omitempty"`   // instead of odds: the amount by which the pot must drop
+
+	DisplayName string `json:"display_name,omitempty" yaml:"display_name,omitempty"` // the name that players see
 }
 
 // Rate is an [Integer] that counts millionths.
@@ -42,7 +44,7 @@ func (p Pool) message() *edgereelv1.JackpotPool {
 	return &edgereelv1.JackpotPool{
 		Id: p.ID, Name: p.Name, Currency: p.Currency, Games: p.Games, Paused: p.Paused,
 		Tiers: convert(p.Tiers, func(t Tier) *edgereelv1.JackpotTier {
-			return &edgereelv1.JackpotTier{Name: t.Name, RatePpm: int64(t.RatePPM), SeedMinor: int64(t.SeedMinor), OddsMinor: int64(t.OddsMinor), CapMinor: int64(t.CapMinor)}
+			return &edgereelv1.JackpotTier{Name: t.Name, RatePpm: int64(t.RatePPM), SeedMinor: int64(t.SeedMinor), OddsMinor: int64(t.OddsMinor), CapMinor: int64(t.CapMinor), DisplayName: t.DisplayName}
 		}),
 	}
 }
@@ -51,7 +53,7 @@ func poolOf(m *edgereelv1.JackpotPool) Pool {
 	return Pool{
 		ID: m.GetId(), Name: m.GetName(), Currency: m.GetCurrency(), Games: m.GetGames(), Paused: m.GetPaused(),
 		Tiers: convert(m.GetTiers(), func(t *edgereelv1.JackpotTier) Tier {
-			return Tier{Name: t.GetName(), RatePPM: Rate(t.GetRatePpm()), SeedMinor: Integer(t.GetSeedMinor()), OddsMinor: Integer(t.GetOddsMinor()), CapMinor: Integer(t.GetCapMinor())}
+			return Tier{Name: t.GetName(), RatePPM: Rate(t.GetRatePpm()), SeedMinor: Integer(t.GetSeedMinor()), OddsMinor: Integer(t.GetOddsMinor()), CapMinor: Integer(t.GetCapMinor()), DisplayName: t.GetDisplayName()}
 		}),
 	}
 }

@@ -66,7 +66,7 @@ func (t *jackpotTexts) section(pool *wallet.JackpotPool, currency wallet.Currenc
 	for _, tier := range pool.Tiers {
 		odds := fmt.Sprintf(t.odds, money(tier.OddsMinor))
 		if tier.CapMinor > 0 {
-			odds = fmt.Sprintf(t.capped, money(jackpot.MeanOddsMinor(tier)), money(tier.CapMinor))
+			odds = fmt.Sprintf(t.capped, money(tier.MeanOddsMinor()), money(tier.CapMinor))
 		}
 		paragraphs = append(paragraphs, fmt.Sprintf(t.tier, tier.Name, money(tier.SeedMinor), local(Percent(big.NewRat(tier.RatePPM, 1e6))))+" "+odds)
 	}

@@ -25,6 +25,8 @@ type Award struct {
 	FromMinor int64          `json:"from_minor,omitempty"`
 	ToMinor   int64          `json:"to_minor,omitempty"`
 	Number    uint64         `json:"number,omitempty"`
+	// Reading is set under cap rule 2.
+	Reading wallet.PotReading `json:"reading,omitzero"`
 	// Undone marks a recent win that a restore has removed from its shard.
 	Undone bool `json:"undone,omitempty"`
 }
@@ -34,37 +36,79 @@ func (a Award) PrizeMinor() int64 { return a.SeedMinor + a.ToMinor - a.FromMinor
 
 // Op returns the operation that pays the award.
 func (a Award) Op(meta wallet.Meta) *wallet.PayJackpot {
-	return &wallet.PayJackpot{Meta: meta, Wallet: a.Wallet, Claim: a.Claim, SeedMinor: a.SeedMinor, FromMinor: a.FromMinor, ToMinor: a.ToMinor, Number: a.Number}
+	return &wallet.PayJackpot{Meta: meta, Wallet: a.Wallet, Claim: a.Claim, SeedMinor: a.SeedMinor, FromMinor: a.FromMinor, ToMinor: a.ToMinor, Number: a.Number, Reading: a.Reading}
 }
 
-// Award reads a report and decides its oldest claim. A retry gets the same award. A shard pays
-// its claims in order, so a report of a newer claim proves that the older ones are paid.
+// Award is like [Book.AwardAll], for the report's oldest claim.
 func (b Book) Award(r wallet.JackpotReport) (Book, Award, error) {
-	next, _, err := b.Read(r)
-	last := b.Last[r.Shard]
-	switch {
-	case err != nil:
+	r.Claims = r.Claims[:min(len(r.Claims), 1)]
+	next, awards, err := b.AwardAll(r)
+	if err != nil {
 		return b, Award{}, err
-	case len(r.Claims) == 0 || r.Claims[0].ID.Seq < last.Claim.Seq:
-		return b, Award{}, ErrStaleClaim
-	case r.Claims[0].ID == last.Claim:
-		return next, last, nil
 	}
-	c := r.Claims[0]
-	a := Award{Shard: r.Shard, Claim: c.ID, Pot: c.Pot, Wallet: c.Wallet, Round: c.Round, TimeMS: c.TimeMS}
-	if i := indexOf(b.Owed, r.Shard, c.ID); i >= 0 {
-		a, next.Owed = b.Owed[i], slices.Concat(b.Owed[:i], b.Owed[i+1:])
-	} else if p := next.Pot(c.Pot); drops(c.Tier, p.AmountMinor(c.Tier), c.Roll) {
-		a.SeedMinor, a.FromMinor, a.ToMinor, a.Number = c.Tier.SeedMinor, p.PaidMinor, p.PaidMinor+p.AmountMinor(c.Tier)-c.Tier.SeedMinor, p.Wins+1
-		p.PaidMinor, p.Wins = a.ToMinor, a.Number
-		next.Pots = put(next.Pots, p)
-		next.Recent = slices.Concat(b.Recent[max(0, len(b.Recent)+1-recentWins):], []Award{a})
-	}
-	next.Last = with(b.Last, r.Shard, a)
-	return next, a, nil
+	return next, awards[0], nil
 }
 
-// drops accepts a claim on a capped pot with the probability step / (cap - amount). The amount at
+// AwardAll reads a report and decides its claims in order. They must begin with the oldest one that
+// the shard has not paid, which proves that the book can forget older awards. A retry gets the same
+// awards, except for those that the book knows to be paid. The result is never empty.
+func (b Book) AwardAll(r wallet.JackpotReport) (_ Book, awards []Award, _ error) {
+	next, _, err := b.Read(r)
+	if err != nil {
+		return b, nil, err
+	}
+	unpaid := slices.Clone(b.Earlier[r.Shard])
+	if last, found := b.Last[r.Shard]; found {
+		unpaid = append(unpaid, last)
+	}
+	for _, c := range r.Claims {
+		if i := indexOf(unpaid, r.Shard, c.ID); i >= 0 {
+			awards = append(awards, unpaid[i])
+		} else if c.ID.Seq >= b.Last[r.Shard].Claim.Seq {
+			a := next.decide(r.Shard, &c)
+			awards, unpaid = append(awards, a), append(unpaid, a)
+		}
+	}
+	if len(awards) == 0 {
+		return b, nil, ErrStaleClaim
+	}
+	unpaid = unpaid[indexOf(unpaid, r.Shard, awards[0].Claim):]
+	earlier, last := unpaid[:len(unpaid)-1], unpaid[len(unpaid)-1]
+	if next.Last, next.Earlier = with(b.Last, r.Shard, last), with(b.Earlier, r.Shard, earlier); len(earlier) == 0 {
+		delete(next.Earlier, r.Shard)
+	}
+	if len(next.Earlier) == 0 {
+		next.Earlier = nil
+	}
+	return next, awards, nil
+}
+
+// decide awards a new claim. The caller must own b.Pots.
+func (b *Book) decide(shard uint32, c *wallet.JackpotClaim) Award {
+	if i := indexOf(b.Owed, shard, c.ID); i >= 0 {
+		a := b.Owed[i]
+		b.Owed = slices.Concat(b.Owed[:i], b.Owed[i+1:])
+		return a
+	}
+	a, p := Award{Shard: shard, Claim: c.ID, Pot: c.Pot, Wallet: c.Wallet, Round: c.Round, TimeMS: c.TimeMS}, b.Pot(c.Pot)
+	prizeMinor := p.AmountMinor(c.Tier)
+	if c.Capped != (wallet.CappedClaim{}) {
+		a.Reading = p.Reading(shard)
+		potMinor := c.PotAt(a.Reading)
+		if potMinor < c.Capped.DropsAtMinor {
+			return a
+		}
+		p.LeadMinor += prizeMinor - potMinor
+	} else if !drops(c.Tier, prizeMinor, c.Roll) {
+		return a
+	}
+	a.SeedMinor, a.FromMinor, a.ToMinor, a.Number = c.Tier.SeedMinor, p.PaidMinor, p.PaidMinor+prizeMinor-c.Tier.SeedMinor, p.Wins+1
+	p.PaidMinor, p.Wins = a.ToMinor, a.Number
+	b.Pots, b.Recent = put(b.Pots, p), slices.Concat(b.Recent[max(0, len(b.Recent)+1-recentWins):], []Award{a})
+	return a
+}
+
+// drops accepts a claim under cap rule 1 with the probability step / (cap - amount). The amount at
 // which the pot drops is then uniform between the seed and the cap, and nobody knows it in advance.
 func drops(t Tier, amountMinor int64, roll uint64) bool {
 	if t.CapMinor == 0 {

@@ -23,8 +23,10 @@ type Book struct {
 	Cluster string `json:"cluster,omitempty"`
 	// Pots is sorted by id.
 	Pots []Pot `json:"pots,omitempty"`
-	// Last holds each shard's latest award, for retries.
-	Last map[uint32]Award `json:"last,omitempty"`
+	// Last holds each shard's latest award, for retries. Earlier holds the awards before it that the
+	// shard may not have paid yet, oldest first.
+	Last    map[uint32]Award   `json:"last,omitempty"`
+	Earlier map[uint32][]Award `json:"earlier,omitempty"`
 	// Owed holds the earlier awards of the claims that a restore has brought back.
 	Owed []Award `json:"owed,omitempty"`
 	// Recent holds the latest wins, oldest first.
@@ -47,6 +49,11 @@ type Pot struct {
 	UnpaidMinor int64    `json:"unpaid_minor,omitempty"`
 	Wins        uint64   `json:"wins,omitempty"`
 	Changes     []Change `json:"changes,omitempty"`
+	// ReconciledMinor is what UnpaidMinor was when the pool last took rounds.
+	ReconciledMinor int64 `json:"reconciled_minor,omitempty"`
+	// LeadMinor is how much more the wins under cap rule 2 have paid than the funds by which they
+	// were decided. It counts towards the next win's chance, which keeps the mean odds.
+	LeadMinor int64 `json:"lead_minor,omitempty"`
 }
 
 // Change is a change of a pot's sums that no shard has recorded.
@@ -65,6 +72,11 @@ const (
 
 // FundMinor returns what the pot holds beyond its seed.
 func (p Pot) FundMinor() int64 { return p.Total.Minor - p.PaidMinor }
+
+// Reading returns what a shard needs to know about the pot under cap rule 2.
+func (p Pot) Reading(shard uint32) wallet.PotReading {
+	return wallet.PotReading{OthersMinor: p.Total.Minus(p.Readings[shard]).Minor, SpentMinor: p.PaidMinor - p.LeadMinor, Wins: p.Wins}
+}
 
 // AmountMinor returns the prize of a winner under the given terms.
 func (p Pot) AmountMinor(t Tier) int64 {

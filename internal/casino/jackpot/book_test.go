@@ -54,8 +54,11 @@ func (s *schedule) report(i int) wallet.JackpotReport {
 func (s *schedule) spin(sh *shardState) {
 	sh.seq++
 	sh.counter.Pot, sh.counter.Contributed = goldPot, sh.counter.Contributed.Plus(plainTier.Contribution(1+s.random.Int64N(6000)))
-	if n := s.random.IntN(5); n < 2 {
-		claim := wallet.JackpotClaim{ID: wallet.ClaimID{Epoch: s.epoch, Seq: sh.seq}, Pot: goldPot, Tier: []jackpot.Tier{plainTier, cappedTier}[n], Roll: s.random.Uint64()}
+	if n := s.random.IntN(7); n < 3 {
+		claim := wallet.JackpotClaim{ID: wallet.ClaimID{Epoch: s.epoch, Seq: sh.seq}, Pot: goldPot, Tier: []jackpot.Tier{plainTier, cappedTier}[min(n, 1)], Roll: s.random.Uint64()}
+		if n == 2 {
+			claim.Capped = wallet.CappedClaim{DropsAtMinor: 50 + s.random.Int64N(50), PotMinor: 100 + s.random.Int64N(50), ContributedMinor: sh.counter.Contributed.Minor}
+		}
 		sh.claims = append(slices.Clip(sh.claims), claim)
 	}
 }
@@ -63,17 +66,25 @@ func (s *schedule) spin(sh *shardState) {
 func (s *schedule) award(r wallet.JackpotReport, responds bool) {
 	sh, before := &s.shards[r.Shard], s.book.Pot(goldPot)
 	current := r.Cluster == s.book.Cluster && len(r.Claims) > 0 && len(sh.claims) > 0 && r.Claims[0] == sh.claims[0]
-	book, a, err := s.book.Award(r)
-	if current && err != nil || errors.Is(err, jackpot.ErrNotOpen) != (r.Cluster != s.book.Cluster) {
+	r.Claims = r.Claims[:min(len(r.Claims), 1+s.random.IntN(4))]
+	book, awards, err := s.book.AwardAll(r)
+	if current && (err != nil || len(awards) != len(r.Claims)) || errors.Is(err, jackpot.ErrNotOpen) != (r.Cluster != s.book.Cluster) {
 		s.t.Fatalf("award %+v: %v", r, err)
 	}
-	if a.Number > before.Wins && (!current || a.PrizeMinor() < before.AmountMinor(r.Claims[0].Tier)) {
-		s.t.Fatalf("%+v is awarded again, or is less than %+v", a, before)
+	s.book = book
+	for _, a := range awards {
+		i := slices.IndexFunc(sh.claims, func(c wallet.JackpotClaim) bool { return c.ID == a.Claim })
+		if a.Number > before.Wins && i < 0 || a.Number == before.Wins+1 && a.PrizeMinor() < before.AmountMinor(sh.claims[i].Tier) {
+			s.t.Fatalf("%+v is awarded again, or is less than %+v", a, before)
+		}
+		if i == 0 && responds {
+			sh.claims, sh.paid, responds = sh.claims[1:], append(slices.Clip(sh.paid), a), s.random.IntN(4) != 0
+			c := &sh.counter
+			c.PaidMinor, c.PaidToMinor, c.LastNumber = c.PaidMinor+a.ToMinor-a.FromMinor, max(c.PaidToMinor, a.ToMinor), max(c.LastNumber, a.Number)
+		}
 	}
-	if s.book = book; current && responds {
-		sh.claims, sh.paid = sh.claims[1:], append(slices.Clip(sh.paid), a)
-		c := &sh.counter
-		c.PaidMinor, c.PaidToMinor, c.LastNumber = c.PaidMinor+a.ToMinor-a.FromMinor, max(c.PaidToMinor, a.ToMinor), max(c.LastNumber, a.Number)
+	if after := book.Pot(goldPot); after.LeadMinor < 0 || after.PaidMinor != before.PaidMinor && !after.Reading(9).Supersedes(before.Reading(9)) {
+		s.t.Fatalf("%+v has become %+v", before, after)
 	}
 }
 

@@ -29,8 +29,13 @@ func Draw(pool *Pool, seed [32]byte, clientSeed string, nonce uint64, costMinor 
 		return wallet.JackpotDraw{}
 	}
 	value, roll := randomValues(seed, clientSeed, nonce)
-	draw := wallet.JackpotDraw{Terms: pool.Terms(), Tier: pool.TierAt(value, costMinor)}
-	if draw.Tier != 0 {
+	var draw wallet.JackpotDraw
+	if pool.CapRule == wallet.CapRuleShard {
+		draw = pool.DrawAt(value, costMinor)
+	} else {
+		draw.Tier = pool.TierAt(value, costMinor)
+	}
+	if draw.Terms = pool.Terms(); draw.Tier != 0 {
 		draw.Roll = roll
 	}
 	return draw
@@ -54,7 +59,11 @@ func Verify(recorded wallet.JackpotDraw, seed [32]byte, clientSeed string, nonce
 	if err != nil {
 		return err
 	}
-	if want := Draw(pool, seed, clientSeed, nonce, costMinor); want != recorded {
+	switch want := Draw(pool, seed, clientSeed, nonce, costMinor); {
+	case want.Capped != recorded.Capped:
+		return fmt.Errorf("the jackpot draw wins tier %d from a pot of %d, but the seeds yield tier %d and a pot of %d",
+			recorded.Capped.Tier, recorded.Capped.DropsAtMinor, want.Capped.Tier, want.Capped.DropsAtMinor)
+	case want != recorded:
 		return fmt.Errorf("the jackpot draw has tier %d and roll %d, but the seeds yield tier %d and roll %d", recorded.Tier, recorded.Roll, want.Tier, want.Roll)
 	}
 	return nil

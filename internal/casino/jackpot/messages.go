@@ -3,6 +3,7 @@ package jackpot
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/wallet"
@@ -21,6 +22,10 @@ func PoolsFrom(list []*edgereelv1.JackpotPool) (pools []Pool) {
 		p := Pool{ID: m.GetId(), Name: m.GetName(), Currency: m.GetCurrency(), Games: slices.Sorted(slices.Values(m.GetGames())), Paused: m.GetPaused()}
 		for _, t := range m.GetTiers() {
 			p.Tiers = append(p.Tiers, Tier{Name: t.GetName(), RatePPM: t.GetRatePpm(), SeedMinor: t.GetSeedMinor(), OddsMinor: t.GetOddsMinor(), CapMinor: t.GetCapMinor()})
+			p.DisplayNames = append(p.DisplayNames, t.GetDisplayName())
+		}
+		if strings.Join(p.DisplayNames, "") == "" {
+			p.DisplayNames = nil
 		}
 		pools = append(pools, p)
 	}
@@ -34,6 +39,9 @@ func PoolMessage(p *Pool) *edgereelv1.JackpotPool {
 	for _, t := range p.Tiers {
 		m.Tiers = append(m.Tiers, &edgereelv1.JackpotTier{Name: t.Name, RatePpm: t.RatePPM, SeedMinor: t.SeedMinor, OddsMinor: t.OddsMinor, CapMinor: t.CapMinor})
 	}
+	for i, name := range p.DisplayNames {
+		m.Tiers[i].DisplayName = name
+	}
 	return m
 }
 
@@ -43,11 +51,14 @@ func Describe(p *Pool) *edgereelv1.Jackpot {
 		return nil
 	}
 	m := &edgereelv1.Jackpot{Pool: PoolMessage(p), Status: StatusPaused, MaxCostMinor: p.MaxCostMinor()}
+	if p.HasCap() {
+		m.CapRule = uint32(max(p.CapRule, 1))
+	}
 	if !p.Paused {
 		m.Status, m.Rtp = StatusActive, Share(p).FloatString(6)
 	}
 	for _, t := range p.Tiers {
-		m.Pots = append(m.Pots, &edgereelv1.JackpotPot{Tier: t.Name, MeanOddsMinor: MeanOddsMinor(t)})
+		m.Pots = append(m.Pots, &edgereelv1.JackpotPot{Tier: t.Name, MeanOddsMinor: t.MeanOddsMinor()})
 	}
 	return m
 }
@@ -90,6 +101,9 @@ func (b Book) Accounts(operator string, profileOf func(operator string) *wallet.
 			Total: AmountMessage(p.Total), PaidMinor: p.PaidMinor, Readings: map[uint32]*edgereelv1.JackpotAmount{},
 			AddedMinor: p.AddedMinor, RemovedMinor: p.RemovedMinor, Restored: AmountMessage(p.Restored), UnpaidMinor: p.UnpaidMinor, Wins: p.Wins,
 		}
+		if profile.JackpotsHeld(b.Cluster) {
+			m.UnreconciledMinor = max(0, p.UnpaidMinor-p.ReconciledMinor)
+		}
 		for shard, reading := range p.Readings {
 			m.Readings[shard] = AmountMessage(reading)
 		}
@@ -128,9 +142,14 @@ func CounterMessages(r wallet.JackpotReport) (list []*edgereelv1.JackpotCounter)
 	for _, c := range r.Claims {
 		waiting[c.Pot]++
 	}
+	others := map[PotID]*int64{}
+	for _, p := range r.Capped {
+		others[p.Pot] = &p.Reading.OthersMinor
+	}
 	for _, c := range r.Counters {
 		list = append(list, &edgereelv1.JackpotCounter{
 			Pot: PotIDMessage(c.Pot), Contributed: AmountMessage(c.Contributed), PaidMinor: c.PaidMinor, PaidToMinor: c.PaidToMinor, WaitingClaims: waiting[c.Pot],
+			OthersMinor: others[c.Pot],
 		})
 	}
 	return list

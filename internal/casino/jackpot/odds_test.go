@@ -63,7 +63,7 @@ func TestTenMillionRounds(t *testing.T) {
 	}}
 	stakes := [3]int64{5, 50, 1000}
 	for i, byStake := range playPool(t, pool, stakes, tier.Size(1_000_000, 10_000_000)) {
-		odds := float64(jackpot.MeanOddsMinor(pool.Tiers[i]))
+		odds := float64(pool.Tiers[i].MeanOddsMinor())
 		share, _ := jackpot.Share(&jackpot.Pool{Tiers: pool.Tiers[i : i+1]}).Float64()
 		compare := func(who string, w winnings) {
 			const standardErrors = 3.5

@@ -19,6 +19,9 @@ func (b Book) Open(cluster string, all []wallet.JackpotReport, nowMS int64) (Boo
 		return b, err
 	}
 	known := slices.AppendSeq(slices.Concat(b.Owed, b.Recent), maps.Values(b.Last))
+	for _, earlier := range b.Earlier {
+		known = append(known, earlier...)
+	}
 	counters := map[PotID]map[uint32]wallet.PotCounter{}
 	owedMinor := map[PotID]int64{}
 	for _, r := range all {
@@ -40,6 +43,18 @@ func (b Book) Open(cluster string, all []wallet.JackpotReport, nowMS int64) (Boo
 		next.Recent[i].Undone = lost && indexOf(next.Owed, a.Shard, a.Claim) < 0
 	}
 	return next, nil
+}
+
+// Reconciled notes that staff have dealt with the unpaid amounts of the operators whose pools take
+// rounds in the book's cluster.
+func (b Book) Reconciled(profileOf func(operator string) *wallet.Operator) Book {
+	b.Pots = slices.Clone(b.Pots)
+	for i, p := range b.Pots {
+		if !profileOf(p.ID.Operator).JackpotsHeld(b.Cluster) {
+			b.Pots[i].ReconciledMinor = p.UnpaidMinor
+		}
+	}
+	return b
 }
 
 // restored resets the readings to the counters, whose growth Total already includes, and accounts

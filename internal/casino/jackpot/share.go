@@ -1,17 +1,12 @@
 package jackpot
 
-import "math/big"
+import (
+	"math/big"
+
+	"github.com/edgereel/edgereel/wallet"
+)
 
 const million = 1_000_000
-
-// MeanOddsMinor returns the mean turnover between wins. A capped pot drops halfway on average.
-func MeanOddsMinor(t Tier) int64 {
-	if t.CapMinor == 0 {
-		return t.OddsMinor
-	}
-	odds := big.NewInt(t.CapMinor - t.SeedMinor)
-	return odds.Mul(odds, big.NewInt(million/2)).Quo(odds, big.NewInt(t.RatePPM)).Int64()
-}
 
 // Share returns what a pool adds to the long-run return of its games.
 func Share(p *Pool) *big.Rat {
@@ -26,9 +21,12 @@ func Share(p *Pool) *big.Rat {
 func PeakShare(p *Pool) *big.Rat {
 	sum := new(big.Rat)
 	for _, t := range p.Tiers {
-		if t.CapMinor == 0 {
+		switch {
+		case t.CapMinor == 0:
 			sum.Add(sum, tierShare(t))
-		} else {
+		case p.CapRule == wallet.CapRuleShard: // the pot counts as at least one minor unit below its cap
+			sum.Add(sum, new(big.Rat).Mul(big.NewRat(t.CapMinor, 1), big.NewRat(t.RatePPM, million)))
+		default:
 			sum.Add(sum, big.NewRat(t.CapMinor, t.ClaimOddsMinor()))
 		}
 	}
@@ -36,5 +34,5 @@ func PeakShare(p *Pool) *big.Rat {
 }
 
 func tierShare(t Tier) *big.Rat {
-	return new(big.Rat).Add(big.NewRat(t.RatePPM, million), big.NewRat(t.SeedMinor, MeanOddsMinor(t)))
+	return new(big.Rat).Add(big.NewRat(t.RatePPM, million), big.NewRat(t.SeedMinor, t.MeanOddsMinor()))
 }

@@ -30,7 +30,7 @@ func lastOps(t *testing.T) (ops []wallet.Op) {
 func TestEveryKindIsClassified(t *testing.T) {
 	notSettings := slices.Concat(
 		// These concern one shard's own log.
-		[]wallet.Kind{wallet.KindGenesis, wallet.KindClock, wallet.KindActivate, wallet.KindNewEpoch, wallet.KindRead, wallet.KindDeclareEpoch, wallet.KindChecked, wallet.KindOffloadKeys},
+		[]wallet.Kind{wallet.KindGenesis, wallet.KindClock, wallet.KindActivate, wallet.KindNewEpoch, wallet.KindRead, wallet.KindDeclareEpoch, wallet.KindChecked, wallet.KindOffloadKeys, wallet.KindReadPots},
 		// Only one shard has a given claim or wallet.
 		[]wallet.Kind{
 			wallet.KindClaim, wallet.KindErase, wallet.KindOpenWallet, wallet.KindDeposit, wallet.KindWithdraw, wallet.KindReverse, wallet.KindChargeback,
@@ -100,7 +100,7 @@ func TestEveryFieldOfAShardIsClassified(t *testing.T) {
 	for of, known := range map[reflect.Type]struct{ settings, others string }{
 		shard: {
 			"version byTokenSeq operators games quarantined directory",
-			`cluster number epoch epochs seq chain nowMS anchorMS anchorBy setBackMS guessed accounts books cash cashOrder expired checkpoints tallies pots claims demo
+			`cluster number epoch epochs seq chain nowMS anchorMS anchorBy setBackMS guessed accounts books cash cashOrder expired checkpoints tallies pots claims readings demo
 			openRounds stateBytes stateBytesOf pins packedState applying work pack scratch slot fresh reading proposer sinceMS keysAdded`,
 		},
 		packed.Type:                          {"persons", "generations names wallets cashKeys keyFiles offloadedKeys keyCheck unlinked undone inRound inOutbox cashSinceMS"},

@@ -13,22 +13,34 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// CheckAward checks a payment against the terms and the roll of its claim. A declined claim does
-// not record the pot, so it is wrong only if even the seed alone would have dropped.
+// CheckAward checks a payment against the terms and the roll of its claim, without cap rule 2. A
+// declined claim does not record the pot, so it is wrong only if even the seed alone would have dropped.
 func CheckAward(t wallet.JackpotTier, roll uint64, o *wallet.PayJackpot) error {
 	dropsAt := func(potMinor int64) bool {
 		point, _ := bits.Mul64(roll, uint64(t.CapMinor-potMinor))
 		return t.CapMinor == 0 || point < uint64(t.CapStepMinor())
 	}
+	return checkPayment(t, o, dropsAt(t.SeedMinor), dropsAt(o.PrizeMinor()))
+}
+
+// CheckCappedAward checks a payment under cap rule 2, which its result says was decided by potMinor.
+func CheckCappedAward(t wallet.JackpotTier, c wallet.CappedClaim, o *wallet.PayJackpot, potMinor int64) error {
+	if potMinor < t.SeedMinor || potMinor > c.PotMinor {
+		return fmt.Errorf("the jackpot claim was made at a pot of %d, and cannot be decided by one of %d", c.PotMinor, potMinor)
+	}
+	return checkPayment(t, o, potMinor >= c.DropsAtMinor, potMinor >= c.DropsAtMinor)
+}
+
+func checkPayment(t wallet.JackpotTier, o *wallet.PayJackpot, mustWin, mayWin bool) error {
 	switch {
 	case o.Number == 0 && o.SeedMinor == 0 && o.FromMinor == 0 && o.ToMinor == 0:
-		return require(!dropsAt(t.SeedMinor), "the jackpot claim had to win, but got nothing")
+		return require(!mustWin, "the jackpot claim had to win, but got nothing")
 	case o.SeedMinor != t.SeedMinor:
 		return fmt.Errorf("the jackpot prize has a seed of %d, but its terms have %d", o.SeedMinor, t.SeedMinor)
 	case o.Number == 0 || o.FromMinor < 0 || o.ToMinor < o.FromMinor || o.ToMinor-o.FromMinor > cmp.Or(t.CapMinor, wallet.MaxPrizeMinor)-t.SeedMinor:
 		return fmt.Errorf("jackpot win %d cannot range from %d to %d", o.Number, o.FromMinor, o.ToMinor)
 	}
-	return require(dropsAt(o.PrizeMinor()), "the claim's roll does not drop the jackpot at this amount")
+	return require(mayWin, "the claim's roll does not drop the jackpot at this amount")
 }
 
 // redraw repeats a round's jackpot draw, which needs no module.
@@ -38,19 +50,28 @@ func redraw(r *record.Round) (result, detail string) {
 	if err != nil || len(seed) != len(wallet.Hash{}) || len(r.Steps) == 0 {
 		return Unchecked, "the jackpot draw cannot be repeated without the seed"
 	}
-	pool := wallet.JackpotPool{ID: j.Pool}
+	pool := wallet.JackpotPool{ID: j.Pool, CapRule: j.CapRule}
 	for _, t := range j.Tiers {
 		pool.Tiers = append(pool.Tiers, wallet.JackpotTier(t))
 	}
 	roll, err := strconv.ParseUint(j.Roll, 10, 64)
+	draw := wallet.JackpotDraw{Terms: pool.Terms(), Tier: j.Hit, Roll: roll, Capped: wallet.CappedDraw{Tier: j.CappedTier, DropsAtMinor: j.DropsAtMinor}}
+	if j.CappedTier != 0 && j.Hit == j.CappedTier {
+		draw.Tier = 0
+	}
 	if err == nil {
-		err = jackpot.Verify(wallet.JackpotDraw{Terms: pool.Terms(), Tier: j.Hit, Roll: roll}, [32]byte(seed), r.ClientSeed, r.Steps[0].Nonce, j.CostMinor)
+		err = jackpot.Verify(draw, [32]byte(seed), r.ClientSeed, r.Steps[0].Nonce, j.CostMinor)
 	}
 	switch {
 	case err != nil:
 		return Failed, err.Error()
 	case j.Hit == 0 && j.PrizeMinor != 0:
 		return Failed, "the round has a jackpot prize without a hit"
+	case j.CappedTier != 0 && (j.PotMinor >= j.DropsAtMinor) != (j.Pending || j.PrizeMinor != 0):
+		return Failed, fmt.Sprintf("the seeds win from a pot of %d, which does not fit a pot of %d and a prize of %d", j.DropsAtMinor, j.PotMinor, j.PrizeMinor)
+	case j.CappedTier != 0 && j.PotMinor < j.DropsAtMinor:
+		return Passed, fmt.Sprintf("the seeds win tier %q only from a pot of %d, and the ledger counted %d; compare that and the terms with what the game showed",
+			j.Tiers[j.CappedTier-1].Name, j.DropsAtMinor, j.PotMinor)
 	case j.Hit == 0:
 		return Passed, "the seeds hit no tier under the recorded terms; compare those with the game's rules"
 	case j.Pending:
@@ -68,10 +89,16 @@ func (a *audit) draw(o *wallet.Play, got *wallet.Result) error {
 	switch {
 	case err != nil:
 		return err
-	case got.CostMinor == 0 || int(o.Jackpot.Tier) > len(pool.Tiers):
+	case got.CostMinor == 0 || !o.Jackpot.Fits(pool):
 		return errors.New("the step cannot have this jackpot draw")
-	case o.Jackpot.Tier != 0:
-		a.hit, a.tier = o, pool.Tiers[o.Jackpot.Tier-1]
+	case o.Jackpot.Capped.Tier != 0:
+		t := pool.Tiers[o.Jackpot.Capped.Tier-1]
+		if a.potMinor = got.PotMinor; a.potMinor < t.SeedMinor || a.potMinor > pool.HighestPotMinor(t, got.CostMinor) {
+			return fmt.Errorf("tier %q cannot be decided by a pot of %d", t.Name, a.potMinor)
+		}
+	}
+	if hit := o.Jackpot.Hit(got.PotMinor); hit != 0 {
+		a.hit, a.tier = o, pool.Tiers[hit-1]
 		a.jackpot = wallet.JackpotResult{Pool: pool.ID, Tier: a.tier.Name, Pending: true}
 	}
 	return nil
@@ -90,5 +117,9 @@ func (a *audit) postPrize(o *wallet.PayJackpot, got, want *wallet.Result) error 
 		a.jackpot = wallet.JackpotResult{}
 	}
 	a.postWin(carry, wonBefore, got, want)
-	return CheckAward(a.tier, a.hit.Jackpot.Roll, o)
+	if a.potMinor == 0 {
+		return CheckAward(a.tier, a.hit.Jackpot.Roll, o)
+	}
+	want.PotMinor = got.PotMinor
+	return CheckCappedAward(a.tier, wallet.CappedClaim{DropsAtMinor: a.hit.Jackpot.Capped.DropsAtMinor, PotMinor: a.potMinor}, o, got.PotMinor)
 }

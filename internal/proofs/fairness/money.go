@@ -81,7 +81,7 @@ func (a *audit) postPlay(o *wallet.Play, got, want *wallet.Result) (err error) {
 		if a.price, err = a.priceOf(o, got); err != nil {
 			return err
 		}
-		carry = carry.minus(a.price)
+		carry, want.PotMinor = carry.minus(a.price), a.potMinor
 		a.debitMinor, want.CostMinor, carry.minor = -carry.minor, -carry.minor, 0
 	}
 	a.won = a.won.plus(amount{o.WinMinor, o.WinFraction})

@@ -64,6 +64,8 @@ type audit struct {
 	hit     *wallet.Play
 	tier    wallet.JackpotTier
 	jackpot wallet.JackpotResult
+	// potMinor is the pot by which the shard decided the draw under cap rule 2, or 0.
+	potMinor int64
 }
 
 func (a *audit) run(records []decoded) error {

@@ -79,13 +79,13 @@ function Pots({ api, list }: { api: Api; list: ListJackpotsResponse }) {
       <h2>Funds, without seeds</h2>
       <Table
         label="Funds"
-        head={["Pot", "#Owed to future winners", "#Added", "#Removed", "#In no wallet after a restore"]}
+        head={["Pot", "#Owed to future winners", "#Added", "#Removed", "#Unpaid since the restore"]}
         rows={list.accounts.map((a, i) => [
           i,
           <>
             {potName(a.pot)} {a.ended && <State tone={a.fundMinor === "0" ? "none" : "held"}>ended</State>}
           </>,
-          ...[a.fundMinor, a.addedMinor, a.removedMinor, a.unpaidMinor].map((minor) => potMoney(list, a.pot, minor)),
+          ...[a.fundMinor, a.addedMinor, a.removedMinor, a.unreconciledMinor].map((minor) => potMoney(list, a.pot, minor)),
         ])}
       />
       <Adjustments api={api} list={list} />

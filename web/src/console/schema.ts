@@ -11,10 +11,10 @@ export interface OperatorGetWalletRequest { wallet: string; stale: boolean; chec
 export interface JackpotPrize { pool: string; tier: string; prizeMinor: string }
 export interface Round { round: string; moduleDigest: string; mode: string; stakeMinor: string; winSoFarMinor: string; nextActions: number; frozen: boolean; grantId: string; winSoFarFraction: string; casinoRound: string; jackpot: JackpotPrize; jackpotPending: boolean }
 export interface PresentationRules { noAutoplay: boolean; noTurbo: boolean; noLossCelebration: boolean; showNetPosition: boolean; showElapsedTime: boolean }
-export interface JackpotTier { name: string; ratePpm: string; seedMinor: string; oddsMinor: string; capMinor: string }
+export interface JackpotTier { name: string; ratePpm: string; seedMinor: string; oddsMinor: string; capMinor: string; displayName: string }
 export interface JackpotPool { id: string; name: string; currency: string; games: string[]; tiers: JackpotTier[]; paused: boolean }
 export interface JackpotPot { tier: string; amountMinor: string; meanOddsMinor: string; wins: string }
-export interface Jackpot { pool: JackpotPool; operator: string; exponent: number; status: string; rtp: string; maxCostMinor: string; pots: JackpotPot[] }
+export interface Jackpot { pool: JackpotPool; operator: string; exponent: number; status: string; rtp: string; maxCostMinor: string; pots: JackpotPot[]; capRule: number }
 export interface GameRules { betLevelsMinor: string[]; defaultBetMinor: string; minStakeMinor: string; maxStakeMinor: string; maxRoundCostMinor: string; modes: string[]; minCycleMs: string; realityCheckIntervalMs: string; presentation: PresentationRules; jackpot: Jackpot }
 export interface Session { session: string; game: string; commitment: string; clientSeed: string; nextStep: string; rounds: string; openRound: Round; closed: boolean; rules: GameRules }
 export interface FreeRounds { grantId: string; games: string[]; stakeMinor: string; rounds: number; roundsLeft: number; expiresAtMs: string; maxWinMinor: string; wonMinor: string; state: string; roundsPlayed: number }
@@ -58,7 +58,7 @@ export interface ListJackpotsRequest { operator: string; withShards: boolean }
 export interface JackpotPotId { operator: string; pool: string; currency: string; tier: string }
 export interface JackpotAmount { minor: string; micros: string }
 export interface JackpotChange { timeMs: string; kind: string; total: JackpotAmount; paidMinor: string }
-export interface JackpotAccount { pot: JackpotPotId; exponent: number; ended: boolean; fundMinor: string; total: JackpotAmount; paidMinor: string; readings: Record<string, JackpotAmount>; addedMinor: string; removedMinor: string; restored: JackpotAmount; unpaidMinor: string; wins: string; changes: JackpotChange[] }
+export interface JackpotAccount { pot: JackpotPotId; exponent: number; ended: boolean; fundMinor: string; total: JackpotAmount; paidMinor: string; readings: Record<string, JackpotAmount>; addedMinor: string; removedMinor: string; restored: JackpotAmount; unpaidMinor: string; wins: string; changes: JackpotChange[]; unreconciledMinor: string }
 export interface JackpotWin { pot: JackpotPotId; number: string; round: string; timeMs: string; prizeMinor: string; fromMinor: string; toMinor: string; undone: boolean }
 export interface JackpotAdjustment { id: string; from: JackpotPotId; to: JackpotPotId; amountMinor: string }
 export interface JackpotAdjustmentStatus { adjustment: JackpotAdjustment; approvers: string[]; reason: string; appliedAtMs: string; expiresAtMs: string }
@@ -98,7 +98,7 @@ export interface GetShardsRequest {  }
 export interface CurrencySum { currency: string; sumMinor: string }
 export interface SequenceRange { fromSeq: string; toSeq: string }
 export interface PrunedHistory { toSeq: string; hash: string; beginsMs: string }
-export interface JackpotCounter { pot: JackpotPotId; contributed: JackpotAmount; paidMinor: string; paidToMinor: string; waitingClaims: number }
+export interface JackpotCounter { pot: JackpotPotId; contributed: JackpotAmount; paidMinor: string; paidToMinor: string; waitingClaims: number; othersMinor: string }
 export interface ShardHead { shard: number; epoch: number; shardSeq: string; shardHash: string; sums: CurrencySum[]; wallets: string; openRounds: string; firstSeq: string; writtenOff: SequenceRange[]; pruned: PrunedHistory; jackpots: JackpotCounter[] }
 export interface GetShardsResponse { node: string; shards: ShardHead[]; otherShards: number[]; jackpots: JackpotAccount[]; jackpotsRestoring: boolean }
 export interface HashAtRequest { shard: number; shardSeq: string }
@@ -125,7 +125,7 @@ export interface ModuleStatus { digest: string; loaded: boolean; trouble: string
 export interface RegistryStatus { voters: string[]; leader: string; registrySeq: string; health: GroupHealth }
 export interface NodeDigests { binary: string; settings: string; measuredAtMs: string; occasion: string }
 export interface MeshLink { peer: string; roundTripUs: number; sentPackets: string; lostPackets: string; sentBytesPerSecond: string; lossy: boolean }
-export interface StatusResponse { cluster: string; node: string; region: string; version: string; members: Member[]; shards: ShardStatus[]; modules: ModuleStatus[]; registry: RegistryStatus; held: boolean; shardIds: number[]; revokedNodes: string[]; metrics: string; approvals: string; notReady: string[]; digests: NodeDigests; links: MeshLink[]; versionFromSource: boolean; drawAlgorithm: number }
+export interface StatusResponse { cluster: string; node: string; region: string; version: string; members: Member[]; shards: ShardStatus[]; modules: ModuleStatus[]; registry: RegistryStatus; held: boolean; shardIds: number[]; revokedNodes: string[]; metrics: string; approvals: string; notReady: string[]; digests: NodeDigests; links: MeshLink[]; versionFromSource: boolean; drawAlgorithm: number; capRule: number }
 export interface GetRetentionRequest {  }
 export interface RetentionApproval { person: string; expiresAtMs: string }
 export interface LegalHold { name: string; operator: string; wallet: string; fromMs: string; reason: string; person: string; placedAtMs: string; release: RetentionApproval }

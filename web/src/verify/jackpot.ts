@@ -19,17 +19,26 @@ function decodeTerms(bytes: Uint8Array) {
     return new TextDecoder().decode(bytes.subarray(at - length, at));
   };
   const pool = text();
-  const tiers = Array.from({ length: Number(unsigned()) }, () => {
-    const [name, ratePPM, seedMinor, oddsMinor, capMinor] = [text(), amount(), amount(), amount(), amount()];
-    const growthMinor = (capMinor - seedMinor) / 100n;
-    const weight = maxValue / (capMinor ? (growthMinor * 1_000_000n) / ratePPM : oddsMinor);
-    return { pool, name, seedMinor, capMinor, growthMinor, weight };
+  const fields = Array.from(
+    { length: Number(unsigned()) },
+    () => [text(), amount(), amount(), amount(), amount()] as const,
+  );
+  const shardDecides = bytes[at] === 2;
+  if (at + Number(shardDecides) !== bytes.length) throw new Error("the jackpot's terms are too long");
+  const tiers = fields.map(([name, ratePPM, seedMinor, oddsMinor, capMinor]) => {
+    const spanMinor = capMinor - seedMinor;
+    const growthMinor = spanMinor / 100n;
+    const cappedOddsMinor = (shardDecides ? spanMinor * 500_000n : growthMinor * 1_000_000n) / ratePPM;
+    const weight = maxValue / (capMinor ? cappedOddsMinor : oddsMinor);
+    return { pool, name, seedMinor, capMinor, spanMinor, growthMinor, weight };
   });
-  if (at !== bytes.length) throw new Error("the jackpot's terms are too long");
-  return tiers;
+  return { tiers, shardDecides };
 }
 
-/** Returns the two random values, and the tier that they hit, if any. It throws if the terms are malformed. */
+/**
+ * Returns the two random values, and the tier that they hit, if any. Under cap rule 2, a capped tier comes with
+ * the least pot that the round wins. It throws if the terms are malformed.
+ */
 export async function drawJackpot(
   seed: string,
   clientSeed: string,
@@ -42,12 +51,23 @@ export async function drawJackpot(
   const hmac = { name: "HMAC", hash: "SHA-256" };
   const key = await crypto.subtle.importKey("raw", Uint8Array.from(hexToBytes(seed)), hmac, false, ["sign"]);
   const random = new DataView(await crypto.subtle.sign("HMAC", key, Uint8Array.from(message)));
-  const [value, roll, tiers] = [random.getBigUint64(0), random.getBigUint64(8), decodeTerms(terms)];
+  const [value, roll, { tiers, shardDecides }] = [random.getBigUint64(0), random.getBigUint64(8), decodeTerms(terms)];
   const maxCostMinor = maxValue / tiers.reduce((sum, { weight }) => sum + weight, 0n);
-  let end = 0n;
+  const countedMinor = costMinor < maxCostMinor ? costMinor : maxCostMinor;
+  let rest = value;
   for (const tier of tiers) {
-    end += (costMinor < maxCostMinor ? costMinor : maxCostMinor) * tier.weight;
-    if (value < end) return { value, roll, tier };
+    const range = (shardDecides ? maxCostMinor : countedMinor) * tier.weight;
+    if (rest >= range) {
+      rest -= range;
+      continue;
+    }
+    if (!shardDecides || !tier.capMinor) {
+      if (rest < countedMinor * tier.weight) return { value, roll, tier };
+      break;
+    }
+    const gapMinor = (countedMinor * tier.weight * tier.spanMinor) / (2n * (rest + 1n));
+    if (2n * maxCostMinor * gapMinor < tier.spanMinor * countedMinor) break;
+    return { value, roll, tier, dropsAtMinor: gapMinor < tier.spanMinor ? tier.capMinor - gapMinor : tier.seedMinor };
   }
   return { value, roll };
 }
@@ -60,15 +80,20 @@ export async function jackpotCheckOf(
 ): Promise<"none" | "miss" | "hit" | "differs"> {
   const [first] = steps;
   if (!first || "action" in first.bet) return "none";
-  const { jackpot, jackpotTerms, step, costMinor } = first.played;
+  const { jackpot, jackpotTerms, jackpotPotMinor, step, costMinor } = first.played;
   const prizes = steps.map(({ played: { jackpot } }) => String([jackpot?.pool, jackpot?.tier, jackpot?.prizeMinor]));
   if (new Set(prizes).size > 1 || steps.slice(1).some(({ played }) => played.jackpotTerms.length)) return "differs";
   if (jackpotTerms.length === 0) return jackpot ? "differs" : "none";
   const drawn = await drawJackpot(seed, clientSeed, step, costMinor, jackpotTerms).catch(() => undefined);
   if (!drawn?.tier) return jackpot || !drawn ? "differs" : "miss";
   const { pool, name, seedMinor, capMinor, growthMinor } = drawn.tier;
+  const { dropsAtMinor } = drawn;
+  if (dropsAtMinor !== undefined && jackpotPotMinor < dropsAtMinor) {
+    return jackpot || jackpotPotMinor < seedMinor ? "differs" : "miss";
+  }
   const dropsAt = (potMinor: bigint) =>
-    !capMinor || (potMinor <= capMinor && (drawn.roll * (capMinor - potMinor)) >> 64n < growthMinor);
+    !capMinor ||
+    (potMinor <= capMinor && (dropsAtMinor !== undefined || (drawn.roll * (capMinor - potMinor)) >> 64n < growthMinor));
   const fits = jackpot
     ? jackpot.pool === pool && jackpot.tier === name && jackpot.prizeMinor >= seedMinor && dropsAt(jackpot.prizeMinor)
     : !dropsAt(seedMinor);

@@ -161,6 +161,7 @@ type clusterActivate struct {
 	rollFlags
 	DryRun        bool    `help:"Only check that all nodes are healthy and run the same release."`
 	DrawAlgorithm *uint32 `help:"Also switch new seeds to this draw algorithm, which must be 2." placeholder:"N"`
+	CapRule       *uint32 `help:"Also switch capped jackpot tiers to this rule, which must be 2." placeholder:"N"`
 }
 
 // Help is shown by --help.
@@ -173,12 +174,16 @@ A cluster that comes from v0.4.0 keeps draw algorithm 1, with which the house co
 choose an outcome through the round number. Pass --draw-algorithm 2, now or later, once
 your auditors and players have verifiers of v0.5.0 or newer. This cannot be undone either.
 
+A cluster that comes from v0.5.0 or older keeps cap rule 1, under which a capped jackpot
+tier delays losing spins. Pass --cap-rule 2 once all verifiers are of v0.6.0 or newer.
+The pots keep their funds and terms. This is also permanent.
+
 Exit codes: 0 active, 1 rejected or timed out (run it again), 2 usage.
 
 Examples:
   edgereel cluster activate --dry-run
   edgereel cluster activate
-  edgereel cluster activate --draw-algorithm 2`
+  edgereel cluster activate --draw-algorithm 2 --cap-rule 2`
 }
 
 // Run finalizes the upgrade.
@@ -186,13 +191,16 @@ func (c *clusterActivate) Run(ctx context.Context, std *streams) error {
 	if c.DrawAlgorithm != nil && *c.DrawAlgorithm != uint32(gamelogic.AlgorithmSeedsAndStep) {
 		return usage("--draw-algorithm must be 2; omit it to keep the cluster's algorithm")
 	}
+	if c.CapRule != nil && *c.CapRule != 2 {
+		return usage("--cap-rule must be 2; omit it to keep the cluster's rule")
+	}
 	r, done, err := c.roll(ctx, std, "", "", "")
 	if err != nil {
 		return err
 	}
 	defer done()
-	if c.DrawAlgorithm != nil {
-		if err := r.CanSwitchDraws(ctx); err != nil {
+	if c.DrawAlgorithm != nil || c.CapRule != nil {
+		if err := r.CanSwitch(ctx); err != nil {
 			return err
 		}
 	}
@@ -204,6 +212,9 @@ func (c *clusterActivate) Run(ctx context.Context, std *streams) error {
 	if err == nil && c.DrawAlgorithm != nil && !c.DryRun {
 		err = r.SwitchDraws(ctx, *c.DrawAlgorithm)
 	}
+	if err == nil && c.CapRule != nil && !c.DryRun {
+		err = r.SwitchCaps(ctx, *c.CapRule)
+	}
 	if err != nil {
 		return err
 	}
@@ -211,10 +222,14 @@ func (c *clusterActivate) Run(ctx context.Context, std *streams) error {
 		return printJSON(std.out, upgradeReport{1, release, []string{}, r.Stopped()})
 	}
 	result := "The cluster follows the rules of %s.\n"
+	if c.DrawAlgorithm != nil {
+		result += "New seeds use draw algorithm 2.\n"
+	}
+	if c.CapRule != nil {
+		result += "Capped jackpot tiers use cap rule 2.\n"
+	}
 	if c.DryRun {
 		result = checkedNodes(r) + " are healthy and run %s. Nothing was changed.\n"
-	} else if c.DrawAlgorithm != nil {
-		result += "New seeds use draw algorithm 2.\n"
 	}
 	_, err = fmt.Fprintf(std.out, result, release)
 	return err

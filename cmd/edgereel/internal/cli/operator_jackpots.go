@@ -40,9 +40,11 @@ type listedPot struct {
 	Status      string `json:"status"`       // active, paused, held (after a restore) or ended
 	AmountMinor int64  `json:"amount_minor"` // what players see, including the seed; 0 if the pot has ended
 	FundMinor   int64  `json:"fund_minor"`   // the contributions and adjustments that nobody has won yet
-	UnpaidMinor int64  `json:"unpaid_minor"` // what left the pot, but is in no wallet after a restore
+	UnpaidMinor int64  `json:"unpaid_minor"` // what left the pot, but is in no wallet, after all restores together
 	Wins        uint64 `json:"wins"`
 	PoolRTP     string `json:"pool_rtp"` // what the whole pool adds to its games' RTP; empty unless it is active
+
+	UnreconciledMinor int64 `json:"unreconciled_minor,omitempty"` // what restores have added to unpaid_minor since the pool last took rounds
 }
 
 // Help is shown by --help.
@@ -98,6 +100,7 @@ func listedPots(found *edgereelv1.ListJackpotsResponse) []listedPot {
 			i, pots = len(pots), append(pots, pot)
 		}
 		pots[i].FundMinor, pots[i].UnpaidMinor, pots[i].Wins = a.GetFundMinor(), a.GetUnpaidMinor(), a.GetWins()
+		pots[i].UnreconciledMinor = a.GetUnreconciledMinor()
 	}
 	return pots
 }
@@ -123,8 +126,8 @@ func (r *potsReport) print(out io.Writer) error {
 			prize = amount(p.AmountMinor, p.Exponent, p.Currency)
 		}
 		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\t%d\t%s\n", p.Operator, p.Pot, p.Status, prize, amount(p.FundMinor, p.Exponent, p.Currency), p.Wins, cmp.Or(p.PoolRTP, "-"))
-		if p.UnpaidMinor != 0 {
-			notes = append(notes, fmt.Sprintf("%s of %s has awarded %s that no wallet has since a restore", p.Pot, p.Operator, amount(p.UnpaidMinor, p.Exponent, p.Currency)))
+		if p.UnreconciledMinor != 0 {
+			notes = append(notes, fmt.Sprintf("%s of %s has awarded %s that no wallet has since a restore", p.Pot, p.Operator, amount(p.UnreconciledMinor, p.Exponent, p.Currency)))
 		}
 	}
 	for _, a := range r.Adjustments {

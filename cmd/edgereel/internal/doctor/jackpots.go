@@ -36,7 +36,7 @@ func (c *cluster) jackpots() {
 		if len(n.Jackpots.GetJackpots()) > 0 && n.Jackpots.GetStale() {
 			c.fail("jackpots", "the displayed pots are frozen, although shards still count contributions", "make sure that the registry and every shard have a leader; the pots then catch up")
 		}
-		c.stoppedPools(n.Jackpots)
+		c.pools(n.Jackpots)
 	}
 }
 
@@ -52,7 +52,7 @@ func (c *cluster) waitingWinners(n Node) {
 	}
 }
 
-func (c *cluster) stoppedPools(found *edgereelv1.ListJackpotsResponse) {
+func (c *cluster) pools(found *edgereelv1.ListJackpotsResponse) {
 	for _, j := range found.GetJackpots() {
 		switch check := "jackpot " + j.GetPool().GetId() + " of " + j.GetOperator(); j.GetStatus() {
 		case jackpot.StatusHeld:
@@ -60,6 +60,11 @@ func (c *cluster) stoppedPools(found *edgereelv1.ListJackpotsResponse) {
 				"unless this is a test copy, reconcile its pots and run `edgereel operator set "+j.GetOperator()+" --resume-jackpots`; see docs/casino/promotions.md")
 		case jackpot.StatusPaused:
 			c.warn(check, "it is paused, so its games are played without it", "to resume it, remove `paused` from the operator's catalogue")
+		case jackpot.StatusActive:
+			if j.GetCapRule() == 1 {
+				c.warn(check, "it has cap rule 1, so about 50 losing spins wait for the registry for each prize of a capped tier",
+					"once all verifiers are of v0.6.0 or newer, run `edgereel cluster activate --cap-rule 2`")
+			}
 		}
 	}
 	for _, a := range found.GetAccounts() {

@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
@@ -53,7 +54,12 @@ func (c *cluster) resumeJackpot(wallet string) {
 		t.Errorf("a held pool has paid {%v}", held)
 	}
 	eventually(t, "the pots are compared with the shards", func() bool { return !list().GetRestoring() })
+	const unpaid = "has awarded 0.01 EUR that no wallet has"
+	before := c.run("operator", "jackpots", "list")
 	c.run("operator", "set", "acme", "--resume-jackpots", "--reason", "reconciled")
+	if after := c.run("operator", "jackpots", "list"); !strings.Contains(before, unpaid) || strings.Contains(after, "no wallet") {
+		t.Errorf("want the unpaid amount only until the pool is resumed, got\n%s\nand\n%s", before, after)
+	}
 	if won := playWholeRound(t, session); won.GetJackpot().GetPrizeMinor() != 2 {
 		t.Errorf("the first round after the restore is {%v}", won)
 	}

@@ -4,15 +4,16 @@ import (
 	"context"
 	"fmt"
 
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
 )
 
-// CanSwitchDraws returns an error if a running node is too old for [Roll.SwitchDraws].
-func (r *Roll) CanSwitchDraws(ctx context.Context) error {
+// CanSwitch returns an error if a running node is too old for [Roll.SwitchDraws] and [Roll.SwitchCaps].
+func (r *Roll) CanSwitch(ctx context.Context) error {
 	all, _, err := r.awaitOneRelease(ctx)
 	for _, status := range all.view() {
 		if !status.GetVersionFromSource() {
-			return fmt.Errorf("nothing was changed, because %s runs v%s or older: upgrade the cluster, or omit --draw-algorithm", status.GetNode(), lastRenumbered)
+			return fmt.Errorf("nothing was changed, because %s runs v%s or older: upgrade the cluster, or omit --draw-algorithm and --cap-rule", status.GetNode(), lastRenumbered)
 		}
 	}
 	return err
@@ -20,19 +21,28 @@ func (r *Roll) CanSwitchDraws(ctx context.Context) error {
 
 // SwitchDraws switches an activated cluster's draw algorithm, and waits until every voter uses it.
 func (r *Roll) SwitchDraws(ctx context.Context, algorithm uint32) error {
+	return r.switchTo(ctx, "draw algorithm", algorithm, (*edgereelv1.StatusResponse).GetDrawAlgorithm, Caller.SwitchDraws)
+}
+
+// SwitchCaps is like [Roll.SwitchDraws], for the rule that decides capped jackpot tiers.
+func (r *Roll) SwitchCaps(ctx context.Context, rule uint32) error {
+	return r.switchTo(ctx, "cap rule", rule, (*edgereelv1.StatusResponse).GetCapRule, Caller.SwitchCaps)
+}
+
+func (r *Roll) switchTo(ctx context.Context, what string, to uint32, inUse func(*edgereelv1.StatusResponse) uint32, request func(Caller, context.Context, uint32) error) error {
 	err := r.retry().until(ctx, func() error {
 		all, err := r.ask(ctx)
 		if err != nil {
 			return err
 		}
 		for _, n := range all {
-			if n.GetDrawAlgorithm() == algorithm || len(n.GetShards()) == 0 {
+			if inUse(n.StatusResponse) == to || len(n.GetShards()) == 0 {
 				continue
 			}
-			if err := n.caller.SwitchDraws(ctx, algorithm); err != nil {
+			if err := request(n.caller, ctx, to); err != nil {
 				return err
 			}
-			return fmt.Errorf("%s has not confirmed draw algorithm %d yet", n.GetNode(), algorithm)
+			return fmt.Errorf("%s has not confirmed %s %d yet", n.GetNode(), what, to)
 		}
 		return all.serve()
 	})

@@ -121,3 +121,5 @@ func (n *fakeNode) Hold(_ context.Context, held bool) ([]uint32, error) {
 }
 
 func (n *fakeNode) SwitchDraws(context.Context, uint32) error { return n.answers() }
+
+func (n *fakeNode) SwitchCaps(context.Context, uint32) error { return n.answers() }

@@ -29,6 +29,7 @@ type Caller interface {
 	HashAt(ctx context.Context, shard uint32, seq uint64) (string, error)
 	Hold(ctx context.Context, held bool) (pending []uint32, err error)
 	SwitchDraws(ctx context.Context, algorithm uint32) error
+	SwitchCaps(ctx context.Context, rule uint32) error
 }
 
 // Roll is one upgrade or rollback. It is not safe for concurrent use.

@@ -77,6 +77,7 @@ var audiences = map[wallet.Kind]audience{
 	wallet.KindChecked:      nobody,
 
 	wallet.KindPayJackpot: walletOwner,
+	wallet.KindReadPots:   nobody,
 }
 
 var resolutions = map[wallet.Resolution]string{wallet.Refund: "refund", wallet.PayWinSoFar: "pay_win_so_far", wallet.PlayOn: "play_on"}

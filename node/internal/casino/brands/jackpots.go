@@ -30,6 +30,9 @@ func (s *Store) setJackpots(current, next *wallet.Operator, req *edgereelv1.SetB
 	if set.Jackpots = jackpot.PoolsFrom(req.GetJackpots().GetPools()); len(set.Jackpots) > 0 {
 		set.JackpotCluster = cmp.Or(set.JackpotCluster, s.Cluster)
 	}
+	for i := range set.Jackpots {
+		s.Registry.State().SetCapRule(&set.Jackpots[i])
+	}
 	for _, pool := range set.Jackpots {
 		if err := cmp.Or(checkCurrency(next, pool.Currency), pool.Check()); err != nil {
 			return err

@@ -86,19 +86,38 @@ func grown(book jackpot.Book, reports []wallet.JackpotReport) (ahead []wallet.Ja
 	return ahead
 }
 
-// Award has the registry decide the oldest claim in a report. It is safe to retry.
-func (s *Service) Award(ctx context.Context, report wallet.JackpotReport) (jackpot.Award, error) {
+// Awards has the registry decide a report's claims, which must begin with the shard's oldest. Until
+// an upgrade from v0.5.0 is activated, it decides only that one. It is safe to retry.
+func (s *Service) Awards(ctx context.Context, report wallet.JackpotReport) ([]jackpot.Award, error) {
 	if !s.isOpen() {
 		if err := s.open(ctx); err != nil {
-			return jackpot.Award{}, err
+			return nil, err
 		}
 	}
-	report.Claims = report.Claims[:1]
-	res, err := s.submit(ctx, registry.Op{Person: "node " + s.cfg.Node, AwardPot: &report})
-	if err != nil {
-		return jackpot.Award{}, err
+	if !s.cfg.Registry.State().AwardsSeveral() {
+		report.Claims = report.Claims[:1]
 	}
-	return *res.Award, nil
+	report.Counters = slices.DeleteFunc(slices.Clone(report.Counters), func(counter wallet.PotCounter) bool {
+		return !slices.ContainsFunc(report.Claims, func(c wallet.JackpotClaim) bool { return c.Pot == counter.Pot })
+	})
+	res, err := s.submit(ctx, registry.Op{Person: "node " + s.cfg.Node, AwardPot: &report})
+	switch {
+	case err != nil:
+		return nil, err
+	case res.Later == nil:
+		return []jackpot.Award{*res.Award}, nil
+	}
+	return append([]jackpot.Award{*res.Award}, *res.Later...), nil
+}
+
+// Reading returns what this node's copy of the registry has for a shard about a pot. It is zero
+// until the pots have been compared with every shard of this cluster.
+func (s *Service) Reading(shard uint32, pot wallet.PotID) wallet.PotReading {
+	book := s.cfg.Registry.State().Jackpots()
+	if book.Cluster != s.cfg.Cluster {
+		return wallet.PotReading{}
+	}
+	return book.Pot(pot).Reading(shard)
 }
 
 // open opens the book for this cluster, unless the registry's leader has done so.

@@ -62,6 +62,9 @@ func (s *Service) Status(ctx context.Context, req *edgereelv1.StatusRequest) (*e
 		res.Links = s.Links()
 	}
 	res.VersionFromSource, res.DrawAlgorithm = true, uint32(s.DrawAlgorithm())
+	if res.GetDrawAlgorithm() != 0 {
+		res.CapRule = uint32(s.Roster.Registry.State().CapRule())
+	}
 	res.ShardIds = shards.ServingIDs()
 	res.RevokedNodes = s.Keys.View().RevokedNodes()
 	if req.GetWithMetrics() {

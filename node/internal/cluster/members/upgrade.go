@@ -77,16 +77,21 @@ type UpgradeService struct {
 	// RestrictEdges completes the activation of ledger version 6, and reports whether it
 	// is complete.
 	RestrictEdges func(context.Context) (bool, error)
-	// SwitchDraws changes the cluster's draw algorithm.
-	SwitchDraws func(ctx context.Context, algorithm uint32, actor string) error
-	Log         *slog.Logger
+	// SwitchDraws changes the cluster's draw algorithm, and SwitchCaps its rule for capped jackpot tiers.
+	SwitchDraws, SwitchCaps func(ctx context.Context, to uint32, actor string) error
+	Log                     *slog.Logger
 }
 
 // Hold blocks or allows the activation of a newer ledger version, and lists the groups
-// that are not yet on the newest version. With a draw algorithm, it switches to that instead.
+// that are not yet on the newest version. With a draw algorithm or a cap rule, it switches to that instead.
 func (u UpgradeService) Hold(ctx context.Context, req *edgereelv1.HoldRequest) (*edgereelv1.HoldResponse, error) {
-	if req.DrawAlgorithm != nil {
+	switch {
+	case req.DrawAlgorithm != nil && req.CapRule != nil:
+		return nil, api.Refuse("invalid", "switch the draw algorithm and the cap rule in separate calls")
+	case req.DrawAlgorithm != nil:
 		return &edgereelv1.HoldResponse{}, u.SwitchDraws(ctx, req.GetDrawAlgorithm(), gateway.ClaimsOf(ctx).Actor())
+	case req.CapRule != nil:
+		return &edgereelv1.HoldResponse{}, u.SwitchCaps(ctx, req.GetCapRule(), gateway.ClaimsOf(ctx).Actor())
 	}
 	before := u.Versions.held()
 	if err := u.Versions.set(req.GetHeld()); err != nil {

@@ -1,5 +1,6 @@
 // Package draws tells shard leaders the cluster's draw algorithm, and switches it (PROTOCOL 13).
 // Only the registry stores it, so the journals gain no record that a released verifier would reject.
+// The package also switches the rule of capped jackpot tiers (PROTOCOL 56).
 package draws
 
 import (
@@ -10,6 +11,7 @@ import (
 	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/internal/util/wait"
 	"github.com/edgereel/edgereel/node/registry"
+	"github.com/edgereel/edgereel/wallet"
 )
 
 const (
@@ -51,7 +53,7 @@ func (p *Policy) Known() gamelogic.Algorithm {
 		return p.registry.State().DrawAlgorithm()
 	default:
 	}
-	if s := p.registry.State(); s.Activated() && s.DrawAlgorithm() == gamelogic.AlgorithmSeedsAndStep {
+	if s := p.registry.State(); s.AtLedger8() && s.DrawAlgorithm() == gamelogic.AlgorithmSeedsAndStep {
 		return gamelogic.AlgorithmSeedsAndStep // no later operation can change this
 	}
 	return 0
@@ -64,13 +66,30 @@ func (p *Policy) Switch(ctx context.Context, algorithm uint32, actor string) err
 	}
 	ctx, cancel := context.WithTimeout(ctx, switchTimeout)
 	defer cancel()
-	if p.registry.CatchUp(ctx); !p.registry.State().Activated() {
+	if p.registry.CatchUp(ctx); !p.registry.State().AtLedger8() {
 		return api.Refuse("not_activated", "draw algorithm 2 needs ledger version 8")
 	}
 	if p.Known() == gamelogic.AlgorithmSeedsAndStep {
 		return nil
 	}
-	if _, err := p.registry.Submit(ctx, registry.Op{Person: actor, Actor: actor, SwitchDraws: &registry.SwitchDraws{}}); err != nil {
+	return p.submit(ctx, registry.Op{Person: actor, Actor: actor, SwitchDraws: &registry.SwitchDraws{}})
+}
+
+// SwitchCaps is like [Policy.Switch], for the rule of capped tiers.
+func (p *Policy) SwitchCaps(ctx context.Context, rule uint32, actor string) error {
+	if rule != wallet.CapRuleShard {
+		return api.Refuse("invalid", "a cluster can switch only to cap rule 2")
+	}
+	ctx, cancel := context.WithTimeout(ctx, switchTimeout)
+	defer cancel()
+	if p.registry.CatchUp(ctx); !p.registry.State().Activated() {
+		return api.Refuse("not_activated", "cap rule 2 needs ledger version 9")
+	}
+	return p.submit(ctx, registry.Op{Person: actor, Actor: actor, SwitchCaps: &registry.SwitchCaps{}})
+}
+
+func (p *Policy) submit(ctx context.Context, op registry.Op) error {
+	if _, err := p.registry.Submit(ctx, op); err != nil {
 		return api.RefuseWithHint("registry_undecided", "Retry the same request.", "the registry did not confirm the switch: %s", err)
 	}
 	return nil

@@ -41,6 +41,7 @@ export interface JackpotTier {
   readonly seedMinor: bigint;
   readonly oddsMinor: bigint;
   readonly capMinor: bigint;
+  readonly displayName: string;
 }
 
 export interface JackpotPool {
@@ -67,6 +68,7 @@ export interface Jackpot {
   readonly rtp: string;
   readonly maxCostMinor: bigint;
   readonly pots: JackpotPot[];
+  readonly capRule: number;
 }
 
 export interface GameRules {
@@ -250,6 +252,7 @@ export interface PlayResponse {
   readonly casinoRound: string;
   readonly jackpot?: JackpotPrize;
   readonly jackpotTerms: Uint8Array;
+  readonly jackpotPotMinor: bigint;
 }
 
 export interface LookUpStepRequest {
@@ -463,6 +466,7 @@ export const fields: Record<string, Record<string, string>> = {
     seedMinor: "bigint",
     oddsMinor: "bigint",
     capMinor: "bigint",
+    displayName: "string",
   },
   JackpotPool: {
     id: "string",
@@ -486,6 +490,7 @@ export const fields: Record<string, Record<string, string>> = {
     rtp: "string",
     maxCostMinor: "bigint",
     pots: "JackpotPot[]",
+    capRule: "number",
   },
   GameRules: {
     betLevelsMinor: "bigint[]",
@@ -651,6 +656,7 @@ export const fields: Record<string, Record<string, string>> = {
     casinoRound: "string",
     jackpot: "JackpotPrize?",
     jackpotTerms: "Uint8Array",
+    jackpotPotMinor: "bigint",
   },
   LookUpStepRequest: {
     wallet: "string",

@@ -1,0 +1,191 @@
+package node_test
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/internal/testkit/pools"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/node"
+	"github.com/edgereel/edgereel/transport/simnet"
+	"github.com/edgereel/edgereel/wallet"
+)
+
+// A round of 100 adds 1 to the pool of cappedGold.
+const goldCapMinor = 100 + pools.SeedMinor
+
+func cappedGold() *edgereelv1.JackpotPool {
+	gold := certainGold()
+	gold.Tiers[0].OddsMinor, gold.Tiers[0].CapMinor = 0, goldCapMinor
+	return gold
+}
+
+// awaitKnown waits until the leaders of acme's shards know of the given contributions from elsewhere.
+func (c *potCluster) awaitKnown(othersMinor int64) {
+	c.until("every shard's reading", func() (any, bool) {
+		var known []int64
+		for _, n := range c.nodes {
+			for shard := range uint32(len(c.configs[0].Shards)) {
+				if g := n.Group(shard + 1); g != nil && g.Leads() {
+					g.View(func(s *wallet.Shard) { known = append(known, s.CappedPots()[0].Reading.OthersMinor) })
+				}
+			}
+		}
+		return known, len(known) == len(c.configs[0].Shards) && slices.Min(known) >= othersMinor
+	})
+}
+
+func (p *potPlayer) jackpotLines() (n int) {
+	for _, line := range retried(p.c.T, p.c.operates("acme").GetStatement, &edgereelv1.GetStatementRequest{Wallet: p.wallet, Limit: 500}).GetLines() {
+		if line.GetKind() == "pay_jackpot" {
+			n++
+		}
+	}
+	return n
+}
+
+func TestJackpot_DropsByItsCap(t *testing.T) {
+	withPots(t, registryApart, func(c *potCluster) {
+		c.setPools("acme", cappedGold())
+		c.fund("acme", 130)
+		p := c.newPlayer("acme", "us-east", tableGame)
+		p.awaitShown(goldCapMinor, false)
+		c.awaitKnown(130)
+		var claims atomic.Int64
+		c.onStep.Store(new(func(_ context.Context, _, step string) {
+			if step == "claimed" {
+				claims.Add(1)
+			}
+		}))
+		p.wins(p.next(), goldCapMinor)
+		fundMinor, wins := int64(31), 1
+		for range 120 {
+			fundMinor++
+			switch res := p.spin(); {
+			case res.GetJackpot().GetPrizeMinor() == pools.SeedMinor+fundMinor:
+				fundMinor, wins = 0, wins+1
+			case res.GetJackpot() != nil || res.GetRoundOpen() || fundMinor == 100 || res.GetJackpotPotMinor() != pools.SeedMinor+fundMinor:
+				c.Fatalf("with %d in the pot, the round is {%v}", fundMinor, res)
+			}
+		}
+		c.awaitAccount(251, 251-fundMinor)
+		if lines := p.jackpotLines(); claims.Load() != int64(wins) || lines != wins {
+			c.Errorf("%d prizes needed %d claims and %d lines", wins, claims.Load(), lines)
+		}
+	})
+}
+
+func TestJackpot_OnlyOneOfSimultaneousClaimsGetsAFullPot(t *testing.T) {
+	withPots(t, threeRegions, func(c *potCluster) {
+		c.setPools("acme", cappedGold())
+		var players []*potPlayer
+		for _, region := range regions() {
+			players = append(players, c.newPlayer("acme", region, tableGame))
+		}
+		c.fund("acme", 100)
+		c.awaitKnown(100)
+		var all sync.WaitGroup
+		var prizesMinor, lines atomic.Int64
+		for _, p := range players {
+			all.Go(func() {
+				res := p.spin()
+				prizesMinor.Add(res.GetJackpot().GetPrizeMinor())
+				lines.Add(int64(p.jackpotLines()))
+				if res.GetRoundOpen() || res.GetPosition().GetWalletSeq() != p.read().GetWalletSeq() {
+					c.Errorf("the round is {%v}", res)
+				}
+			})
+		}
+		all.Wait()
+		if c.awaitAccount(103, 100); prizesMinor.Load() != goldCapMinor || lines.Load() != 1 {
+			c.Errorf("the players won %d, on %d lines", prizesMinor.Load(), lines.Load())
+		}
+	})
+}
+
+func (c *potCluster) spreadOut() {
+	for _, link := range [][3]int{{0, 1, 80}, {0, 2, 120}, {1, 2, 190}} {
+		c.network.SetLink(c.configs[link[0]].Node, c.configs[link[1]].Node, simnet.Path{Delay: time.Duration(link[2]) * time.Millisecond / 2})
+	}
+	<-time.After(30 * time.Second) // the timeouts follow the round trips
+}
+
+// crowdWaits has each of the crowd stake 5.00 every 2.5 s, and the neighbour win every 3 s. It returns
+// the p99 of the rounds without a prize, and the neighbour's longest wait, in virtual time.
+func (c *potCluster) crowdWaits(crowd []*potPlayer, neighbour *potPlayer, lasts time.Duration) (losing, winning time.Duration) {
+	var all sync.WaitGroup
+	waits, end := make([][]time.Duration, len(crowd)+1), time.Now().Add(lasts)
+	for i, p := range append([]*potPlayer{neighbour}, crowd...) {
+		all.Go(func() {
+			<-time.After(time.Duration(i) * 2500 * time.Millisecond / time.Duration(len(crowd)))
+			for began := time.Now(); began.Before(end); began = time.Now() {
+				req, cycle := p.next(), 3*time.Second
+				if p != neighbour {
+					req.StakeMinor, cycle = 500, 2500*time.Millisecond
+				}
+				if res := retried(c.T, p.plays().Play, req); p == neighbour || res.GetJackpot() == nil {
+					waits[i] = append(waits[i], time.Since(began))
+				}
+				<-time.After(cycle - time.Since(began))
+			}
+		})
+	}
+	all.Wait()
+	lost := slices.Sorted(slices.Values(slices.Concat(waits[1:]...)))
+	return lost[len(lost)*99/100], slices.Max(waits[0])
+}
+
+// The first two tiers have the same mean odds and RTP. The third makes ten claims a second.
+func TestJackpot_NobodyQueuesBehindClaims(t *testing.T) {
+	tier.CI(t)
+	withPots(t, threeRegions, func(c *potCluster) {
+		c.setPools("rival", pools.Certain("sure", 100, tableGame))
+		neighbour := c.newPlayer("rival", "ap-south", tableGame)
+		var crowd []*potPlayer
+		for range 200 {
+			crowd = append(crowd, c.newPlayer("acme", "ap-south", tableGame))
+		}
+		c.spreadOut()
+		var usualLosing, usualWinning time.Duration
+		for i, terms := range []*edgereelv1.JackpotTier{
+			{Name: "control", RatePpm: 5000, SeedMinor: 2500, OddsMinor: 250_000},
+			{Name: "capped", RatePpm: 5000, SeedMinor: 2500, CapMinor: 5000},
+			{Name: "frequent", RatePpm: 5000, SeedMinor: 40, OddsMinor: 4000},
+		} {
+			c.setPools("acme", &edgereelv1.JackpotPool{Id: fmt.Sprint("pool", i), Currency: "EUR", Games: []string{tableGame}, Tiers: []*edgereelv1.JackpotTier{terms}})
+			losing, winning := c.crowdWaits(crowd, neighbour, time.Duration(tier.Size(15, 60))*time.Second)
+			c.Logf("%s: p99 of losing spins %s; the other brand's winner waits up to %s", terms.GetName(), losing, winning)
+			if i == 0 {
+				usualLosing, usualWinning = losing, winning
+			} else if losing > usualLosing*6/5 || winning > usualWinning*6/5 {
+				c.Error("that is more than 1.2 times the control")
+			}
+		}
+	})
+}
+
+func TestJackpot_AWinnerWaitsOnlyForTheRegistrysElection(t *testing.T) {
+	withPots(t, threeRegions, func(c *potCluster) {
+		c.setPools("acme", certainGold())
+		leader := slices.IndexFunc(c.nodes, func(n *node.Node) bool { return n.Registry().Leads() })
+		c.via = (leader + 1) % 3
+		p := c.newPlayer("acme", regions()[c.via], tableGame)
+		p.wins(p.next(), bareMinor)
+		c.network.Down(c.configs[leader].Node)
+		paid := make(chan time.Time)
+		go func() { p.spin(); paid <- time.Now() }()
+		for !c.nodes[c.via].Registry().Leads() && !c.nodes[(leader+2)%3].Registry().Leads() {
+			<-time.After(10 * time.Millisecond)
+		}
+		elected := time.Now()
+		if after := (<-paid).Sub(elected); after > 300*time.Millisecond {
+			c.Errorf("the prize came %s of virtual time after the election", after)
+		}
+	})
+}

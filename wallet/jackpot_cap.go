@@ -1,0 +1,105 @@
+package wallet
+
+import (
+	"math"
+	"math/bits"
+)
+
+// CapRuleShard is cap rule 2, under which a shard decides a capped tier from the pot that it knows
+// (PROTOCOL 56).
+//
+// A round that adds g to a pot of x wins with the probability g / (cap - x), and a win spends the x
+// by which it was decided. However outdated x is, the wins' cap - x then add up to the
+// contributions on average, and so do their x - seed. That fixes the mean odds.
+const CapRuleShard = 2
+
+// CappedDraw is a draw that wins a capped tier if its pot is large enough.
+type CappedDraw struct {
+	// Tier is counted from 1.
+	Tier uint8
+	// DropsAtMinor is the least pot that the round wins, including the seed.
+	DropsAtMinor int64
+}
+
+// CappedClaim is what a claim records under cap rule 2.
+type CappedClaim struct {
+	DropsAtMinor int64 `json:"drops_at_minor"`
+	// PotMinor is the pot by which the shard decided, and ContributedMinor its counter before the round.
+	PotMinor         int64 `json:"pot_minor"`
+	ContributedMinor int64 `json:"contributed_minor"`
+}
+
+// span returns the distance from a capped tier's seed to its cap.
+func (t JackpotTier) span() uint64 { return uint64(t.CapMinor - t.SeedMinor) }
+
+// mulDiv returns a * b / c, or the highest value if that overflows.
+func mulDiv(a, b, c uint64) uint64 {
+	high, low := bits.Mul64(a, b)
+	if high >= c {
+		return math.MaxUint64
+	}
+	quotient, _ := bits.Div64(high, low, c)
+	return quotient
+}
+
+// DrawAt returns what a uniform value draws under cap rule 2, without terms and roll. Each tier owns
+// a fixed range of the values, so that a nearly full pot takes no chance from another tier.
+func (p *JackpotPool) DrawAt(value uint64, costMinor int64) JackpotDraw {
+	counted, most := uint64(p.CountedMinor(costMinor)), uint64(p.MaxCostMinor())
+	for i, t := range p.Tiers {
+		weight := p.weight(t)
+		if value >= most*weight {
+			value -= most * weight
+			continue
+		}
+		if t.CapMinor == 0 {
+			if value < counted*weight {
+				return JackpotDraw{Tier: uint8(i + 1)}
+			}
+			break
+		}
+		dropsAtMinor := t.CapMinor - int64(min(t.span(), mulDiv(counted*weight, t.span(), value+1)/2))
+		if counted > 0 && dropsAtMinor <= p.HighestPotMinor(t, costMinor) {
+			return JackpotDraw{Capped: CappedDraw{uint8(i + 1), dropsAtMinor}}
+		}
+		break
+	}
+	return JackpotDraw{}
+}
+
+// HighestPotMinor returns the pot at which a round's chance fills a capped tier's range of values.
+// A larger pot counts as this one.
+func (p *JackpotPool) HighestPotMinor(t JackpotTier, costMinor int64) int64 {
+	high, low := bits.Mul64(t.span(), uint64(p.CountedMinor(costMinor)))
+	gap, rest := bits.Div64(high, low, 2*uint64(p.MaxCostMinor()))
+	return t.CapMinor - int64(gap+min(rest, 1))
+}
+
+// knownPotMinor returns the pot by which the shard decides a new round's draw, or 0 if it needs none.
+func (s *Shard) knownPotMinor(a *account, ev *Evaluation, draw CappedDraw) int64 {
+	if draw.Tier == 0 {
+		return 0
+	}
+	t := ev.Pool.Tiers[draw.Tier-1]
+	id := PotID{a.operator, ev.Pool.ID, ev.Pool.Currency, t.Name}
+	fundMinor := s.readings[id].fundMinor(s.contributedMinor(id))
+	for i := range s.claims {
+		if c := &s.claims[i]; c.Capped.PotMinor != 0 && c.Pot == id {
+			fundMinor = max(0, fundMinor-(c.Capped.PotMinor-c.Tier.SeedMinor))
+		}
+	}
+	return min(t.SeedMinor+fundMinor, ev.Pool.HighestPotMinor(t, ev.CostMinor))
+}
+
+func (s *Shard) contributedMinor(id PotID) int64 {
+	if c := s.pots[id]; c != nil {
+		return c.Contributed.Minor
+	}
+	return 0
+}
+
+// PotAt returns the pot by which a claim under cap rule 2 is finally decided. It is less than the
+// shard's only if money has left the pot without the shard knowing.
+func (c *JackpotClaim) PotAt(r PotReading) int64 {
+	return min(c.Capped.PotMinor, c.Tier.SeedMinor+r.fundMinor(c.Capped.ContributedMinor))
+}

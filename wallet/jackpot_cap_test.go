@@ -1,0 +1,147 @@
+package wallet_test
+
+import (
+	"bytes"
+	"math"
+	"sort"
+	"strings"
+	"testing"
+
+	"github.com/edgereel/edgereel/wallet"
+)
+
+var grandPot = wallet.PotID{Operator: operator, Pool: "gold", Currency: "EUR", Tier: "grand"}
+
+func cappedPool() wallet.JackpotPool {
+	pool := goldPool()
+	pool.CapRule = wallet.CapRuleShard
+	return pool
+}
+
+// cappedWorld is like jackpotWorld, with cap rule 2 and a second such wallet.
+func cappedWorld(t tb) (w *world, first, second wallet.ID) {
+	w, first = jackpotWorld(t)
+	w.must(&wallet.Activate{Version: 9})
+	w.setPools(cappedPool())
+	second = w.open(2, 10_000)
+	w.session(second, "k", "lines")
+	return w, first, second
+}
+
+// needing returns a round that adds 1 to the grand pot, and wins it from the given amount.
+func (w *world) needing(id wallet.ID, step uint64, dropsAtMinor int64) *wallet.Play {
+	op := w.drawn(spin(id, 1, step, 100), outcome{win: 30}, miss)
+	op.Jackpot.Capped = wallet.CappedDraw{Tier: grand, DropsAtMinor: dropsAtMinor}
+	return op
+}
+
+func reads(othersMinor, spentMinor int64, wins uint64) *wallet.ReadPots {
+	return &wallet.ReadPots{Pots: []wallet.KnownPot{{Pot: grandPot, Reading: wallet.PotReading{OthersMinor: othersMinor, SpentMinor: spentMinor, Wins: wins}}}}
+}
+
+func (w *world) decides(op wallet.Op, potMinor int64, waits bool) {
+	w.t.Helper()
+	if res := w.one(op); res.Effect != wallet.Applied || res.PotMinor != potMinor || res.Jackpot.Pending != waits || res.RoundOpen != waits {
+		w.t.Fatalf("got %+v, want a pot of %d and a waiting claim: %t", res, potMinor, waits)
+	}
+	w.s = restored(w.t, w.s)
+}
+
+func TestJackpot_TheShardDecidesACappedTier(t *testing.T) {
+	w, first, second := cappedWorld(t)
+	w.decides(w.needing(first, 1, 1001), 1000, false)
+	w.must(reads(500, 0, 0), reads(499, 0, 0)) // the second is outdated
+	w.decides(w.needing(first, 2, 1502), 1501, false)
+
+	// Two rounds are evaluated on the same state. The first claim empties the pot for the second.
+	late := w.needing(second, 1, 1002)
+	w.decides(w.needing(first, 3, 1502), 1502, true)
+	w.decides(late, 1001, false)
+
+	pay := w.award(600)
+	declined := &wallet.PayJackpot{Wallet: first, Claim: pay.Claim, Reading: wallet.PotReading{OthersMinor: 600}}
+	w.refused(wallet.NotApplied, wallet.CodeInvalid, declined)
+	pay.Reading, pay.Number = wallet.PotReading{OthersMinor: 600, SpentMinor: 101, Wins: 1}, 2
+	w.refused(wallet.NotApplied, wallet.CodeInvalid, pay)
+	pay.Reading.SpentMinor = 100
+	w.decides(pay, 1502, false)
+	w.decides(w.needing(first, 4, 1002), 1002, true) // 600 + 4 - 100 - 502
+
+	declined.Claim, declined.Reading = w.award(0).Claim, wallet.PotReading{OthersMinor: 600, SpentMinor: 603, Wins: 3}
+	w.decides(declined, 1001, false)
+
+	// A round of 100 counts a full pot as 102 below its cap, where it has all of the tier's values.
+	w.must(reads(1e9, 603, 3))
+	w.decides(w.needing(first, 5, 12_898), 12_898, true)
+	w.must(&wallet.NewEpoch{Cluster: "c2", Epoch: 2})
+	if known := restored(t, w.s).CappedPots(); len(known) != 1 || known[0] != (wallet.KnownPot{Pot: grandPot}) {
+		t.Errorf("after a restore, the shard knows %+v", known)
+	}
+}
+
+func TestJackpot_CapRuleRefusals(t *testing.T) {
+	w, id := jackpotWorld(t)
+	profile := &wallet.Operator{Operator: operator, Settings: &wallet.OperatorSettings{Revision: 5, Jackpots: []wallet.JackpotPool{cappedPool()}}}
+	w.refused(wallet.NotAppliedRetryable, wallet.CodeUnsupportedVersion, profile)
+	w.refused(wallet.NotAppliedRetryable, wallet.CodeUnsupportedVersion, reads(1, 0, 0))
+	w.refused(wallet.NotApplied, wallet.CodeInvalid, w.needing(id, 1, 1000))
+	w.must(profile.AtVersion8(), &wallet.Activate{Version: 9})
+	w.setPools(cappedPool())
+	for _, op := range []wallet.Op{
+		w.drawn(spin(id, 1, 1, 100), outcome{}, grand), w.needing(id, 1, 999), w.needing(id, 1, 13_000),
+		reads(-1, 0, 0), reads(math.MaxInt64, 0, 0), &wallet.ReadPots{}, &wallet.ReadPots{Pots: make([]wallet.KnownPot, 1)},
+	} {
+		w.refused(wallet.NotApplied, wallet.CodeInvalid, op)
+	}
+	profile.Settings.Revision = 9
+	for want, spoil := range map[string]func(*wallet.JackpotPool){
+		"cap rule 3":   func(p *wallet.JackpotPool) { p.CapRule = 3 },
+		"cap rule 2":   func(p *wallet.JackpotPool) { p.Tiers = p.Tiers[:1] },
+		"do not match": func(p *wallet.JackpotPool) { p.DisplayNames = []string{"a"} },
+		"64 bytes":     func(p *wallet.JackpotPool) { p.DisplayNames = []string{"", strings.Repeat("雷", 22)} },
+	} {
+		profile.Settings.Jackpots[0] = cappedPool()
+		spoil(&profile.Settings.Jackpots[0])
+		if res := w.refused(wallet.NotApplied, wallet.CodeInvalid, profile); !strings.Contains(res.Detail, want) {
+			t.Errorf("got %q, want %q", res.Detail, want)
+		}
+	}
+}
+
+// The winning values of a tier are the first of its range, so a search counts them.
+func TestJackpot_ChanceIsGrowthOverTheDistanceToTheCap(t *testing.T) {
+	for _, tier := range []wallet.JackpotTier{
+		{RatePPM: 5000, SeedMinor: 2500, CapMinor: 5000}, {RatePPM: 1_000_000, SeedMinor: 1, CapMinor: 101}, {RatePPM: 2500, SeedMinor: 1e9, CapMinor: 1e10},
+	} {
+		pool := &wallet.JackpotPool{CapRule: wallet.CapRuleShard, Tiers: []wallet.JackpotTier{tier}}
+		if pool.MaxCostMinor() < tier.MeanOddsMinor() {
+			t.Errorf("%+v counts only %d of a round's cost", tier, pool.MaxCostMinor())
+		}
+		for _, costMinor := range []int64{1, 37, tier.MeanOddsMinor()} {
+			highestMinor := pool.HighestPotMinor(tier, costMinor)
+			for _, potMinor := range []int64{tier.SeedMinor, (tier.SeedMinor + highestMinor) / 2, highestMinor} {
+				halves := sort.Search(math.MaxInt64, func(half int) bool {
+					draw := pool.DrawAt(2*uint64(half), costMinor)
+					return draw.Hit(potMinor) == 0
+				})
+				got, want := float64(halves)/math.MaxInt64, float64(costMinor)*float64(tier.RatePPM)/1e6/float64(tier.CapMinor-potMinor)
+				if math.Abs(got/want-1) > 1e-6 {
+					t.Errorf("%+v at %d: a cost of %d has the chance %g, want %g", tier, potMinor, costMinor, got, want)
+				}
+			}
+		}
+	}
+}
+
+// The snapshot has a reading and a waiting claim.
+func TestGolden_V9(t *testing.T) {
+	goldenOps(t, "v9", samplesV9())
+	w, id, _ := cappedWorld(t)
+	w.must(reads(500, 7, 1))
+	w.must(w.needing(id, 1, 1200))
+	for name, now := range map[string][]byte{"result_capped": w.records[len(w.records)-1].Result, "snapshot": restored(t, w.s).Snapshot()} {
+		if !bytes.Equal(golden(t, "v9", name, now), now) {
+			t.Errorf("the encoding of %s has changed", name)
+		}
+	}
+}
