@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"runtime/debug"
 	"sync"
 	"time"
 
@@ -27,6 +28,8 @@ const (
 	clientsLead = 15 * time.Second
 	// clientsTail keeps the node's return away from the last measured calls.
 	clientsTail = time.Second
+	// measuredGCPercent lets the players' heap last through the default measured time.
+	measuredGCPercent = 1000
 )
 
 // ClientsConfig configures the FailoverClients benchmark.
@@ -115,6 +118,8 @@ func (p *processes) playThroughFault(ctx context.Context, cfg ClientsConfig, wor
 		done <- err
 	}()
 	<-arrived
+	// A collection in this process delays all players by up to a second, which real players never see.
+	defer debug.SetGCPercent(debug.SetGCPercent(measuredGCPercent))
 	if wait.For(ctx, min(clientsLead, cfg.Duration)) {
 		faultNS, err = p.failOnce(ctx, cfg, workload)
 	}
