@@ -166,6 +166,34 @@ func TestGuard_Refuses(t *testing.T) {
 	}
 }
 
+// Two disks return to snapshots of different ages while the only voter that knows better is down.
+// The newer disk can tell that the older one has lost entries, so it must not rely on its word.
+func TestGuard_TwoDisksRollBack(t *testing.T) {
+	guardedCluster(t, 246, true, func(c *cluster, _ *simNode) {
+		kept := map[string]string{}
+		for _, name := range []string{"a", "b"} {
+			c.close(name)
+			kept[name] = c.copyFolder(name)
+			c.open(name)
+			c.fill(c.leader(""), "after the snapshot of "+name, 3)
+		}
+		for _, name := range c.names {
+			c.crash(name, 0)
+		}
+		for _, name := range []string{"a", "b"} {
+			c.replaceFolder(name, kept[name])
+			c.restart(name)
+		}
+		eventually(t, "a is refused", 20*time.Second, func() bool { return len(c.nodes["a"].fatals()) > 0 })
+		settle(3 * time.Second) // b polls at least once a second
+		if c.nodes["b"].group.TakesPart() {
+			t.Fatal("b takes part, although only a disk that it knows to be outdated has responded")
+		}
+		c.restart("c")
+		eventually(t, "b is refused", 20*time.Second, func() bool { return len(c.nodes["b"].fatals()) > 0 })
+	})
+}
+
 // TestGuard_AfterInstall: a replica whose log is empty behind the snapshot it
 // installed has all that is remembered of it, also after a restart with nothing
 // new in between.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -153,7 +154,14 @@ func (g *Guard) hear(all bool) error {
 	if leads {
 		asked = append(asked, g.learners()...)
 	}
-	g.takeAll(asked, g.askEach(asked))
+	g.mu.Lock()
+	known := maps.Clone(g.progress.Marks)
+	g.mu.Unlock()
+	answers := g.askEach(asked)
+	g.takeAll(asked, answers)
+	if !g.opened.Load() {
+		g.discountRolledBack(asked, answers, known)
+	}
 	if err := g.judge(g.own()); err != nil {
 		return err
 	}
@@ -262,6 +270,24 @@ func (g *Guard) take(node string, answer *Hello) {
 	if m, ok := answer.Marks[g.node]; ok && !g.predatesFloor(last, m) {
 		g.evidence[node] = m
 		g.founded = g.founded || answer.Founded && m.Folder == g.cfg.Life.Folder
+	}
+}
+
+// discountRolledBack does not count a voter toward the majority if its log ends before what it
+// had acknowledged, because it may have forgotten this replica's progress too. known must predate
+// the poll, because a later record can be ahead of a healthy voter's response.
+func (g *Guard) discountRolledBack(nodes []string, answers []*Hello, known map[string]Mark) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	for i, answer := range answers {
+		m := known[nodes[i]]
+		if answer == nil || answer.LastIndex == 0 || m.Since != g.progress.Marks[nodes[i]].Since {
+			continue // it has reported no position, or has joined again since
+		}
+		if (logPosition{answer.LastTerm, answer.LastIndex}).before(logPosition{m.LogTerm, m.Index}) {
+			g.log.Warn("ignoring a voter whose log ends before what it acknowledged", "voter", nodes[i])
+			delete(g.heard, nodes[i])
+		}
 	}
 }
 
