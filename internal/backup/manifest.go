@@ -149,7 +149,7 @@ type Head struct {
 	Position
 	Since   uint64  `json:"since"`
 	Batched Batched `json:"batched,omitzero"`
-	// Waiting is true if the later entries wait for the upload of a game module or a key file.
+	// Waiting is true if the later entries wait for the upload of a game's file or a key file.
 	Waiting bool `json:"waiting,omitzero"`
 	// Snapshot is the newest snapshot at or after Since. While it is nil, the entries
 	// after Since cannot be restored, and EarlierPointMS is the group's restore point.

@@ -62,7 +62,7 @@ type group struct {
 	batchedFrom volume
 	// ownSnapshotMS identifies the snapshot in the last head that this node wrote.
 	ownSnapshotMS int64
-	// modules is the set of game modules that were found in the target.
+	// modules is the set of required files that were found in the target.
 	modules    sync.Map
 	background background
 

@@ -160,10 +160,9 @@ func (r Registry) UploadHistory(ctx context.Context, w *backup.Writer, h *Histor
 	return failed
 }
 
-// wantedBlobs lists the modules in use first, because the registry's backup waits for them.
+// wantedBlobs lists the files in use first, because the registry's backup waits for them.
 func (r Registry) wantedBlobs(state *registry.State) (wanted []blobs.Digest) {
-	hold := state.Hold()
-	all := slices.Concat(hold.Modules, hold.Blobs)
+	all := slices.Concat(filesInUse(state), state.Hold().Blobs)
 	for _, release := range state.Releases("") {
 		// Only some nodes have the report of a rejected release.
 		if r.Blobs.Has(blobs.Digest(release.Report)) {

@@ -7,11 +7,12 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/edgereel/edgereel/internal/backup"
+	"github.com/edgereel/edgereel/node/registry"
 )
 
 const parallelFileChecks = 16
 
-// lacksFile reports whether a source's current state needs a game module or a key file that is
+// lacksFile reports whether a source's current state needs a game's file or a key file that is
 // not in the target. Such a state cannot be restored, so it is not uploaded yet. found remembers
 // the files that are there.
 func lacksFile(ctx context.Context, w *backup.Writer, source Source, found *sync.Map) (bool, error) {
@@ -36,13 +37,25 @@ func lacksFile(ctx context.Context, w *backup.Writer, source Source, found *sync
 	return true, nil
 }
 
-// Requires implements [Source]. It omits a module that this node lacks, because one that the
+// Requires implements [Source]. It omits a file that this node lacks, because one that the
 // cluster has lost must not stop the backup.
-func (r Registry) Requires(known func(backup.Manifest) bool) (modules []backup.Manifest) {
-	for _, digest := range r.State().Hold().Modules {
+func (r Registry) Requires(known func(backup.Manifest) bool) (files []backup.Manifest) {
+	for _, digest := range filesInUse(r.State()) {
 		if m := backup.BlobManifest(digest); !known(m) && r.Blobs.Has([32]byte(digest)) {
-			modules = append(modules, m)
+			files = append(files, m)
 		}
 	}
-	return modules
+	return files
+}
+
+// filesInUse lists the modules, and then the front ends, rules and signatures, of the releases and
+// revisions that are approved or have been played.
+func filesInUse(state *registry.State) []registry.Digest {
+	files := state.Hold().Modules
+	for _, r := range state.ReleasesAndRevisions() {
+		if r.Phase == registry.Approved || r.Played {
+			files = append(files, r.SignedFiles()...)
+		}
+	}
+	return files
 }
