@@ -233,6 +233,29 @@ func TestDrills_OnlyASignedResultPasses(t *testing.T) {
 	}
 }
 
+func TestDrills_TheLastOneCountsWhateverItsClock(t *testing.T) {
+	f := newFixture(t)
+	r, err := Open(t.Context(), f.read)
+	must(t, err)
+	const future, past = 9000, 1
+	for _, d := range []Drill{
+		{FinishedMS: future}, {FinishedMS: 100, Passed: true},
+		{FinishedMS: past}, {FinishedMS: future, Passed: true},
+		{FinishedMS: 200}, {FinishedMS: 300, Passed: true},
+	} {
+		if d.Passed {
+			must(t, r.PutPassedDrill(t.Context(), d))
+		} else {
+			must(t, PutFailedDrill(t.Context(), f.Store, "prod", d))
+		}
+		last, passed, err := f.Drills(t.Context())
+		must(t, err)
+		if alerts := last.FinishedMS > passed.FinishedMS; last.Passed != d.Passed || alerts == d.Passed {
+			t.Errorf("after %+v, the last drill is %+v and the last passed one %+v", d, last, passed)
+		}
+	}
+}
+
 func TestIdentityFile(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "key.txt")
 	recipient, err := NewIdentity(path)

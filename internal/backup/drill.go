@@ -23,14 +23,27 @@ func failedDrillName(cluster string) string { return cluster + "/drill-failed.js
 
 // PutPassedDrill records that the series was restored. The record is signed with the
 // key from the bundle, so only the holder of a recipient's key or a voter can write it.
+// It clears an earlier failure to which a wrong clock has given a later date.
 func (r *Reader) PutPassedDrill(ctx context.Context, d Drill) error {
 	d.Passed = true
-	return putSigned(ctx, r.Store, r.Keys.SigningKey, r.passedDrillName(), d)
+	if err := putSigned(ctx, r.Store, r.Keys.SigningKey, r.passedDrillName(), d); err != nil {
+		return err
+	}
+	if last, _, _ := r.Drills(ctx); last.Passed { // a failed read causes at most a needless write
+		return nil
+	}
+	return putJSON(ctx, r.Store, failedDrillName(r.Cluster), Drill{}) // a drill may not delete
 }
 
 // PutFailedDrill records a failed drill. The record is not signed, because the drill
-// may have been unable to read the key bundle.
+// may have been unable to read the key bundle. It is dated after the last passed drill,
+// so that a wrong clock cannot hide it.
 func PutFailedDrill(ctx context.Context, store objectstore.Store, cluster string, d Drill) error {
+	all, _ := ListSeries(ctx, store, cluster) // the failure must be recorded even if reads fail
+	for _, s := range all {
+		_, passed, _ := s.Drills(ctx)
+		d.FinishedMS = max(d.FinishedMS, passed.FinishedMS+1)
+	}
 	return putJSON(ctx, store, failedDrillName(cluster), d)
 }
 
