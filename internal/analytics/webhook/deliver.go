@@ -173,10 +173,17 @@ func (p *position) hold() error {
 	if p.disabled {
 		return errDisabled
 	}
-	if until := p.state.RetryAfter; time.Now().Before(until) {
+	if until := p.state.RetryAfter; isPause(until) {
 		return fmt.Errorf("the receiver has asked with Retry-After for no request before %s; `edgereel analytics resume` ends the wait", until.UTC().Format(time.RFC3339))
 	}
 	return nil
+}
+
+// isPause reports whether a stored Retry-After still applies. One beyond the longest pause is
+// from a wrong clock.
+func isPause(until time.Time) bool {
+	left := time.Until(until)
+	return left > 0 && left <= maxRetryAfter
 }
 
 // advance moves the cursor. The dead letters that it passes, except keep, are from before a

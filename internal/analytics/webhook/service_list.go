@@ -82,7 +82,7 @@ func (s *Service) describe(ctx context.Context, w settings.Webhook, clusterShard
 		if st.Failing.ID != "" {
 			row.Failing = st.Failing.message()
 		}
-		if st.Revision == c.Revision && time.Now().Before(st.RetryAfter) {
+		if st.Revision == c.Revision && isPause(st.RetryAfter) {
 			row.RetryAfterMs = st.RetryAfter.UnixMilli()
 		}
 		return row, nil
