@@ -129,6 +129,10 @@ func (s *jackpotState) followSettings(seq uint64, op wallet.Op) {
 		}
 	case *wallet.NewEpoch:
 		s.enter(o.Cluster)
+	case *wallet.ReadPots:
+		for _, p := range o.Pots {
+			s.learn(p.Pot, p.Reading, seq)
+		}
 	case *wallet.OpenWallet:
 		s.Owners[o.Wallet] = o.Operator
 	case *wallet.Deposit:
@@ -144,10 +148,6 @@ func (a *auditor) followJackpots(f *check.Fact, op wallet.Op, res *wallet.Result
 		a.countDraw(f, o, res)
 	case *wallet.PayJackpot:
 		a.countPayment(f, o, res)
-	case *wallet.ReadPots:
-		for _, p := range o.Pots {
-			a.Jackpots.learn(p.Pot, p.Reading, f.Seq)
-		}
 	}
 }
 

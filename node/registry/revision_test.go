@@ -145,8 +145,8 @@ func TestRevision_RaisesTheRulesOnceEveryVoterAllowsIt(t *testing.T) {
 		op.Person = "ann"
 		for _, voter := range []string{"a", "b", "c"} {
 			s.upgraded.Store(voter, true)
-			if <-time.After(15 * time.Second); leader.service.State().KeepsRevisions() {
-				t.Fatal("the rules were raised without a revision")
+			if <-time.After(15 * time.Second); leader.service.State().KeepsRevisions() != (voter == "c") {
+				t.Fatalf("after the upgrade of %s, the rules are wrong", voter)
 			}
 			if _, err := leader.service.Submit(t.Context(), op); (err == nil) != (voter == "c") {
 				t.Errorf("after the upgrade of %s, a revision returned %v", voter, err)

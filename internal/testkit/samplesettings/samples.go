@@ -80,7 +80,7 @@ func operator() *wallet.Operator {
 		SeamlessCluster: "sample", JackpotCluster: "sample",
 		Jackpots: []wallet.JackpotPool{{ID: "gold", Name: "Gold", Currency: "EUR", Games: []string{"released"}, Paused: true, Tiers: []wallet.JackpotTier{
 			{Name: "mini", RatePPM: 1000, SeedMinor: 10, OddsMinor: 10_000}, {Name: "grand", RatePPM: 1000, SeedMinor: 100, CapMinor: 10_000},
-		}}},
+		}, CapRule: wallet.CapRuleShard, DisplayNames: []string{"Mini", "Grand"}}},
 	}}
 }
 
