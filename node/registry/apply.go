@@ -84,6 +84,8 @@ func (e *editing) apply() *Refusal {
 		return e.place(op.Place)
 	case op.PutOperator != nil:
 		return e.putOperator(op.PutOperator)
+	case op.PutLanguage != nil:
+		return e.putLanguage(op.PutLanguage)
 	case op.Note != nil:
 		return nil // it changes only the audit log
 	case op.RequireTokens != nil:
@@ -283,10 +285,11 @@ func (e *editing) draft(op *DraftOp) *Refusal {
 // in one message. Existing releases can still change phase.
 func (e *editing) checkSize() *Refusal {
 	sent := *e.State
-	sent.log = auditLog{}   // it is never sent in one message
-	sent.operators = nil    // they have their own limit
-	sent.reservations = nil // they are not sent
-	sent.pots = Pots{}      // they are sent separately
+	sent.log = auditLog{}            // it is never sent in one message
+	sent.operators = nil             // they have their own limit
+	sent.languages = languageFiles{} // so do they
+	sent.reservations = nil          // they are not sent
+	sent.pots = Pots{}               // they are sent separately
 	b, err := sent.Snapshot()
 	if err != nil || len(b) > maxBytes {
 		return refuse(CodeTooMany, "Use a separate cluster for further games.", "the registry holds %d bytes; the limit is %d", len(b), maxBytes)

@@ -35,6 +35,8 @@ func (e *editing) record(before *State) {
 		event.Action, event.About = op.Place.Action, op.Place.About
 	case op.PutOperator != nil:
 		op.PutOperator.describe(&event)
+	case op.PutLanguage != nil:
+		op.PutLanguage.describe(&event)
 	case op.usesAlarms():
 		event.Action, event.About = op.describeAlarm()
 	case op.AddKey != nil:

@@ -41,7 +41,7 @@ func (op *Op) check() *Refusal {
 		return r
 	}
 	set := 0
-	for _, there := range []bool{op.Found != nil, op.AddKey != nil, op.RevokeKey != nil, op.Draft != nil, op.Verdict != nil, op.Move != nil, op.Overtake != nil, op.Trust != nil, op.Note != nil, op.RequireTokens != nil, op.PutOperator != nil, op.Place != nil, op.TakeOver != nil, op.RaiseAlarm != nil, op.ClearAlarm != nil, op.ReserveGrant != nil, op.ReleaseGrant != nil, op.CountPots != nil, op.AwardPot != nil, op.AdjustPot != nil, op.SwitchDraws != nil, op.SwitchCaps != nil, op.Revise != nil} {
+	for _, there := range []bool{op.Found != nil, op.AddKey != nil, op.RevokeKey != nil, op.Draft != nil, op.Verdict != nil, op.Move != nil, op.Overtake != nil, op.Trust != nil, op.Note != nil, op.RequireTokens != nil, op.PutOperator != nil, op.Place != nil, op.TakeOver != nil, op.RaiseAlarm != nil, op.ClearAlarm != nil, op.ReserveGrant != nil, op.ReleaseGrant != nil, op.CountPots != nil, op.AwardPot != nil, op.AdjustPot != nil, op.SwitchDraws != nil, op.SwitchCaps != nil, op.Revise != nil, op.PutLanguage != nil} {
 		if there {
 			set++
 		}

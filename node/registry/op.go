@@ -61,10 +61,11 @@ type Op struct {
 	CountPots *CountPots            `json:"count_pots,omitempty"`
 	AwardPot  *wallet.JackpotReport `json:"award_pot,omitempty"`
 	AdjustPot *AdjustPot            `json:"adjust_pot,omitempty"`
-	// SwitchDraws, SwitchCaps and Revise require version 6.
+	// SwitchDraws, SwitchCaps, Revise and PutLanguage require version 6.
 	SwitchCaps  *SwitchCaps  `json:"switch_caps,omitempty"`
 	SwitchDraws *SwitchDraws `json:"switch_draws,omitempty"`
 	Revise      *Revise      `json:"revise,omitempty"`
+	PutLanguage *PutLanguage `json:"put_language,omitempty"`
 }
 
 // Found is the operation that initializes (founds) the registry by recording the
@@ -141,6 +142,8 @@ func (op *Op) rulesNeeded() int {
 		return revisionRules
 	case op.SwitchCaps != nil, op.AwardPot != nil && needsCapRules(op.AwardPot.Claims):
 		return capRules
+	case op.PutLanguage != nil:
+		return languageRules
 	case op.ReserveGrant != nil || op.ReleaseGrant != nil, op.CountPots != nil || op.AwardPot != nil || op.AdjustPot != nil:
 		return pinRules
 	case op.usesAlarms():

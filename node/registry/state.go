@@ -37,6 +37,7 @@ type State struct {
 	// reservations holds each operator's unsigned grants. It is shared like operators.
 	reservations map[string][]reservation
 	pots         Pots
+	languages    languageFiles
 	// recent are the last applied operations, oldest first.
 	recent []applied
 	known  map[string]applied
@@ -250,6 +251,8 @@ type document struct {
 	// KeepsFirstDraws and KeepsFirstCaps require rules 6.
 	KeepsFirstDraws bool `json:"keeps_first_draws,omitempty"`
 	KeepsFirstCaps  bool `json:"keeps_first_caps,omitempty"`
+	// Languages requires rules 6.
+	Languages languageFiles `json:"languages,omitzero"`
 }
 
 // Snapshot encodes the state. Equal states produce identical bytes.
@@ -260,6 +263,7 @@ func (s *State) Snapshot() ([]byte, error) {
 	}
 	doc.Log, doc.ByToken, doc.Operators = slices.Collect(s.Events(0)), s.byToken, s.encodeOperators()
 	doc.Reservations, doc.Pots, doc.KeepsFirstDraws, doc.KeepsFirstCaps = s.reservations, s.pots, s.keepsFirstDraws, s.keepsFirstCaps
+	doc.Languages = s.languages
 	b, err := json.Marshal(doc)
 	if err != nil {
 		return nil, fmt.Errorf("encode registry: %w", err)
@@ -272,6 +276,9 @@ func (s *State) Snapshot() ([]byte, error) {
 func (s *State) forLearner(rules uint32) ([]byte, error) {
 	c := *s
 	c.trust, c.log, c.reservations, c.pots = nil, auditLog{}, nil, Pots{}
+	if rules < languageRules {
+		c.languages = languageFiles{}
+	}
 	if rules < revisionRules {
 		c = *c.withoutRevisions()
 	}
@@ -308,7 +315,8 @@ func Restore(b []byte) (*State, error) {
 	s.rules, s.seq, s.atMS, s.recent = max(doc.Rules, firstRules), doc.Seq, doc.AtMS, doc.Recent
 	s.trust, s.log, s.byToken = doc.Trust, s.log.with(doc.Log...), doc.ByToken
 	s.placement, s.reservations, s.pots, s.keepsFirstDraws, s.keepsFirstCaps = doc.Placement, doc.Reservations, doc.Pots, doc.KeepsFirstDraws, doc.KeepsFirstCaps
-	if err := s.restoreOperators(doc.Operators); err != nil {
+	s.languages = doc.Languages
+	if err := cmp.Or(s.restoreOperators(doc.Operators), s.languages.check()); err != nil {
 		return nil, fmt.Errorf("read registry: %w", err)
 	}
 	for _, st := range doc.Studios {
