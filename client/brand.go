@@ -17,6 +17,13 @@ func (o *Operator) Brand(ctx context.Context, operator string) (*edgereelv1.Bran
 	return res.GetBrand(), err
 }
 
+// LanguageFile returns a complete language file with the texts that an operator's players read in a
+// language. It is empty if the node is too old. An empty name means the token's operator.
+func (o *Operator) LanguageFile(ctx context.Context, operator, language string) (string, error) {
+	res, err := invoke(ctx, &o.handle, operation{kind: "get_brand", timeout: operateCall}, (*node).GetBrand, &edgereelv1.GetBrandRequest{Operator: operator, Language: language})
+	return res.GetLanguageJson(), err
+}
+
 // Brands returns the operators that the token may see, without their catalogues.
 func (o *Operator) Brands(ctx context.Context) ([]*edgereelv1.Brand, error) {
 	res, err := invoke(ctx, &o.handle, operation{kind: "list_brands", timeout: operateCall}, (*node).ListBrands, &edgereelv1.ListBrandsRequest{})

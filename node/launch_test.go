@@ -54,6 +54,7 @@ func TestLaunch(t *testing.T) {
 		loopback.Step(t, "front ends", c.testFrontEnds)
 		loopback.Step(t, "demo allowance", c.testDemoAllowance)
 		loopback.Step(t, "jackpot terms", c.testJackpotTerms)
+		loopback.Step(t, "languages", c.testLanguages)
 		loopback.Step(t, "catalogue", c.testCatalogue)
 		loopback.Step(t, "casino token", c.testCasinoToken)
 		loopback.Step(t, "demo and failover", c.testDemoAndFailover)

@@ -38,10 +38,14 @@ func (b brandService) SetBrand(ctx context.Context, req *edgereelv1.SetBrandRequ
 			return nil, err
 		}
 	}
-	committed, err := b.cfg.Brands.Commit(ctx, brands.Change{
+	change := brands.Change{
 		Operator: operator, Request: req, ByAdmin: claims.HasRole(token.RoleAdmin), Holder: claims.Actor(), Actor: wallet.TokenActor(claims.Operator, claims.Subject),
 		ReadShards: func(ctx context.Context) (*wallet.Operator, error) { return b.readShards(ctx, operator) },
-	})
+	}
+	if brands.ChangesLanguage(req) {
+		return b.cfg.Brands.CommitLanguage(ctx, change)
+	}
+	committed, err := b.cfg.Brands.Commit(ctx, change)
 	if err != nil {
 		return nil, err
 	}
@@ -121,7 +125,12 @@ func (b brandService) GetBrand(ctx context.Context, req *edgereelv1.GetBrandRequ
 	}
 	for _, profile := range b.cfg.Brands.List(ctx) {
 		if profile.Operator == operator {
-			return &edgereelv1.GetBrandResponse{Brand: b.cfg.Brands.Message(profile)}, nil
+			res := &edgereelv1.GetBrandResponse{Brand: b.cfg.Brands.Message(profile)}
+			var err error
+			if req.GetLanguage() != "" {
+				res.LanguageJson, err = b.cfg.Brands.LanguageFile(operator, req.GetLanguage())
+			}
+			return res, err
 		}
 	}
 	return nil, brands.Unknown(operator)

@@ -48,7 +48,7 @@ func (g *Gateway) withJackpotRules(ctx context.Context, req *edgereelv1.GetRules
 			continue
 		}
 		if pool := profile.ActivePool(g.cfg.ClusterID, r.Game, currency.Code); pool != nil {
-			return gamerules.WithJackpot(rules, req.GetLanguage(), pool, currency)
+			return gamerules.WithJackpot(rules, req.GetLanguage(), g.cfg.Brands.Languages(caller.GetOperator()), pool, currency)
 		}
 	}
 	return rules, nil

@@ -155,6 +155,8 @@ func (l *lobby) GetRules(ctx context.Context, req *edgereelv1.GetRulesRequest) (
 		return nil, absent("serve the rules of games")
 	case len(req.GetLanguage()) > maxLanguageBytes:
 		return nil, invalid("language may have at most %d bytes", maxLanguageBytes)
+	case req.GetPageTexts():
+		return l.pageTexts(ctx, req.GetLanguage())
 	}
 	rules, err := l.cfg.Rules(req.GetDigest(), req.GetLanguage())
 	if err == nil {

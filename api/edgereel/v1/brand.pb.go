@@ -52,8 +52,10 @@ type Brand struct {
 	// Whether this cluster does not call the operator's wallet, because it was restored or recovered.
 	OutboxHeld bool `protobuf:"varint,32,opt,name=outbox_held,json=outboxHeld,proto3" json:"outbox_held,omitempty"`
 	// Whether the pools take no rounds, because the cluster was restored or recovered.
-	JackpotsHeld  bool           `protobuf:"varint,33,opt,name=jackpots_held,json=jackpotsHeld,proto3" json:"jackpots_held,omitempty"`
-	Jackpots      []*JackpotPool `protobuf:"bytes,34,rep,name=jackpots,proto3" json:"jackpots,omitempty"`
+	JackpotsHeld bool           `protobuf:"varint,33,opt,name=jackpots_held,json=jackpotsHeld,proto3" json:"jackpots_held,omitempty"`
+	Jackpots     []*JackpotPool `protobuf:"bytes,34,rep,name=jackpots,proto3" json:"jackpots,omitempty"`
+	// The tags of the operator's language files.
+	Languages     []string `protobuf:"bytes,35,rep,name=languages,proto3" json:"languages,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -210,6 +212,13 @@ func (x *Brand) GetJackpotsHeld() bool {
 func (x *Brand) GetJackpots() []*JackpotPool {
 	if x != nil {
 		return x.Jackpots
+	}
+	return nil
+}
+
+func (x *Brand) GetLanguages() []string {
+	if x != nil {
+		return x.Languages
 	}
 	return nil
 }
@@ -689,9 +698,14 @@ type SetBrandRequest struct {
 	// Let the pools take rounds after a restore or a recovery. This needs the admin role.
 	ResumeJackpots bool `protobuf:"varint,33,opt,name=resume_jackpots,json=resumeJackpots,proto3" json:"resume_jackpots,omitempty"`
 	// They replace all pools. The pots of the others remain until two approvers move them.
-	Jackpots      *JackpotPools `protobuf:"bytes,34,opt,name=jackpots,proto3" json:"jackpots,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Jackpots *JackpotPools `protobuf:"bytes,34,opt,name=jackpots,proto3" json:"jackpots,omitempty"`
+	// A language file to add or replace; see docs/reference/brands.md#languages. A request with this
+	// field or the next may change nothing else, and leaves the revision as it is.
+	LanguageJson *string `protobuf:"bytes,35,opt,name=language_json,json=languageJson,proto3,oneof" json:"language_json,omitempty"`
+	// The tag of a language file to remove.
+	RemoveLanguage *string `protobuf:"bytes,36,opt,name=remove_language,json=removeLanguage,proto3,oneof" json:"remove_language,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *SetBrandRequest) Reset() {
@@ -864,10 +878,24 @@ func (x *SetBrandRequest) GetJackpots() *JackpotPools {
 	return nil
 }
 
+func (x *SetBrandRequest) GetLanguageJson() string {
+	if x != nil && x.LanguageJson != nil {
+		return *x.LanguageJson
+	}
+	return ""
+}
+
+func (x *SetBrandRequest) GetRemoveLanguage() string {
+	if x != nil && x.RemoveLanguage != nil {
+		return *x.RemoveLanguage
+	}
+	return ""
+}
+
 type SetBrandResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Brand *Brand                 `protobuf:"bytes,1,opt,name=brand,proto3" json:"brand,omitempty"`
-	// One for each shard.
+	// One for each shard. A change of a language has none.
 	Positions []*Position `protobuf:"bytes,2,rep,name=positions,proto3" json:"positions,omitempty"`
 	// What the operator should know about the accepted settings.
 	Warnings      []string `protobuf:"bytes,3,rep,name=warnings,proto3" json:"warnings,omitempty"`
@@ -929,7 +957,9 @@ func (x *SetBrandResponse) GetWarnings() []string {
 type GetBrandRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The default is the token's operator.
-	Operator      string `protobuf:"bytes,1,opt,name=operator,proto3" json:"operator,omitempty"`
+	Operator string `protobuf:"bytes,1,opt,name=operator,proto3" json:"operator,omitempty"`
+	// A language tag, such as "pt-BR". It is optional.
+	Language      string `protobuf:"bytes,2,opt,name=language,proto3" json:"language,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -971,9 +1001,18 @@ func (x *GetBrandRequest) GetOperator() string {
 	return ""
 }
 
+func (x *GetBrandRequest) GetLanguage() string {
+	if x != nil {
+		return x.Language
+	}
+	return ""
+}
+
 type GetBrandResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Brand         *Brand                 `protobuf:"bytes,1,opt,name=brand,proto3" json:"brand,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Brand *Brand                 `protobuf:"bytes,1,opt,name=brand,proto3" json:"brand,omitempty"`
+	// A complete language file with the texts that players read in the requested language.
+	LanguageJson  string `protobuf:"bytes,2,opt,name=language_json,json=languageJson,proto3" json:"language_json,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1013,6 +1052,13 @@ func (x *GetBrandResponse) GetBrand() *Brand {
 		return x.Brand
 	}
 	return nil
+}
+
+func (x *GetBrandResponse) GetLanguageJson() string {
+	if x != nil {
+		return x.LanguageJson
+	}
+	return ""
 }
 
 type ListBrandsRequest struct {
@@ -1372,7 +1418,7 @@ var File_edgereel_v1_brand_proto protoreflect.FileDescriptor
 
 const file_edgereel_v1_brand_proto_rawDesc = "" +
 	"\n" +
-	"\x17edgereel/v1/brand.proto\x12\vedgereel.v1\x1a\x18edgereel/v1/common.proto\x1a\x19edgereel/v1/jackpot.proto\"\xe8\x05\n" +
+	"\x17edgereel/v1/brand.proto\x12\vedgereel.v1\x1a\x18edgereel/v1/common.proto\x1a\x19edgereel/v1/jackpot.proto\"\x86\x06\n" +
 	"\x05Brand\x12\x1a\n" +
 	"\boperator\x18\x01 \x01(\tR\boperator\x12\x1a\n" +
 	"\brevision\x18\x02 \x01(\x04R\brevision\x12\"\n" +
@@ -1396,7 +1442,8 @@ const file_edgereel_v1_brand_proto_rawDesc = "" +
 	"\voutbox_held\x18  \x01(\bR\n" +
 	"outboxHeld\x12#\n" +
 	"\rjackpots_held\x18! \x01(\bR\fjackpotsHeld\x124\n" +
-	"\bjackpots\x18\" \x03(\v2\x18.edgereel.v1.JackpotPoolR\bjackpots\"\xa9\x01\n" +
+	"\bjackpots\x18\" \x03(\v2\x18.edgereel.v1.JackpotPoolR\bjackpots\x12\x1c\n" +
+	"\tlanguages\x18# \x03(\tR\tlanguages\"\xa9\x01\n" +
 	"\rBrandCurrency\x12\x1a\n" +
 	"\bcurrency\x18\x01 \x01(\tR\bcurrency\x12\x1f\n" +
 	"\bexponent\x18\x02 \x01(\rH\x00R\bexponent\x88\x01\x01\x12&\n" +
@@ -1429,7 +1476,7 @@ const file_edgereel_v1_brand_proto_rawDesc = "" +
 	"\x0eRoundCostLimit\x12\x1a\n" +
 	"\bcurrency\x18\x01 \x01(\tR\bcurrency\x12/\n" +
 	"\x14max_round_cost_minor\x18\x02 \x01(\x03R\x11maxRoundCostMinor\x125\n" +
-	"\x17higher_round_cost_minor\x18\x03 \x01(\x03R\x14higherRoundCostMinor\"\xe1\a\n" +
+	"\x17higher_round_cost_minor\x18\x03 \x01(\x03R\x14higherRoundCostMinor\"\xdf\b\n" +
 	"\x0fSetBrandRequest\x12\x1a\n" +
 	"\boperator\x18\x01 \x01(\tR\boperator\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12$\n" +
@@ -1455,7 +1502,9 @@ const file_edgereel_v1_brand_proto_rawDesc = "" +
 	"\bseamless\x18\x1f \x01(\bR\bseamless\x12#\n" +
 	"\rresume_outbox\x18  \x01(\bR\fresumeOutbox\x12'\n" +
 	"\x0fresume_jackpots\x18! \x01(\bR\x0eresumeJackpots\x125\n" +
-	"\bjackpots\x18\" \x01(\v2\x19.edgereel.v1.JackpotPoolsR\bjackpotsB\x0e\n" +
+	"\bjackpots\x18\" \x01(\v2\x19.edgereel.v1.JackpotPoolsR\bjackpots\x12(\n" +
+	"\rlanguage_json\x18# \x01(\tH\aR\flanguageJson\x88\x01\x01\x12,\n" +
+	"\x0fremove_language\x18$ \x01(\tH\bR\x0eremoveLanguage\x88\x01\x01B\x0e\n" +
 	"\f_if_revisionB\x0f\n" +
 	"\r_jurisdictionB\x0f\n" +
 	"\r_min_cycle_msB\x12\n" +
@@ -1463,15 +1512,19 @@ const file_edgereel_v1_brand_proto_rawDesc = "" +
 	"\n" +
 	"_time_zoneB\x15\n" +
 	"\x13_abandoned_after_msB\x1c\n" +
-	"\x1a_reality_check_interval_ms\"\x8d\x01\n" +
+	"\x1a_reality_check_interval_msB\x10\n" +
+	"\x0e_language_jsonB\x12\n" +
+	"\x10_remove_language\"\x8d\x01\n" +
 	"\x10SetBrandResponse\x12(\n" +
 	"\x05brand\x18\x01 \x01(\v2\x12.edgereel.v1.BrandR\x05brand\x123\n" +
 	"\tpositions\x18\x02 \x03(\v2\x15.edgereel.v1.PositionR\tpositions\x12\x1a\n" +
-	"\bwarnings\x18\x03 \x03(\tR\bwarnings\"-\n" +
+	"\bwarnings\x18\x03 \x03(\tR\bwarnings\"I\n" +
 	"\x0fGetBrandRequest\x12\x1a\n" +
-	"\boperator\x18\x01 \x01(\tR\boperator\"<\n" +
+	"\boperator\x18\x01 \x01(\tR\boperator\x12\x1a\n" +
+	"\blanguage\x18\x02 \x01(\tR\blanguage\"a\n" +
 	"\x10GetBrandResponse\x12(\n" +
-	"\x05brand\x18\x01 \x01(\v2\x12.edgereel.v1.BrandR\x05brand\"\x13\n" +
+	"\x05brand\x18\x01 \x01(\v2\x12.edgereel.v1.BrandR\x05brand\x12#\n" +
+	"\rlanguage_json\x18\x02 \x01(\tR\flanguageJson\"\x13\n" +
 	"\x11ListBrandsRequest\"@\n" +
 	"\x12ListBrandsResponse\x12*\n" +
 	"\x06brands\x18\x01 \x03(\v2\x12.edgereel.v1.BrandR\x06brands\"R\n" +

@@ -297,7 +297,9 @@ type GetRulesRequest struct {
 	// The digest of a module that is or was in play.
 	Digest string `protobuf:"bytes,1,opt,name=digest,proto3" json:"digest,omitempty"`
 	// A BCP 47 language tag. The response has the closest language of the release.
-	Language      string `protobuf:"bytes,2,opt,name=language,proto3" json:"language,omitempty"`
+	Language string `protobuf:"bytes,2,opt,name=language,proto3" json:"language,omitempty"`
+	// Return only language_files. The digest is then ignored.
+	PageTexts     bool `protobuf:"varint,3,opt,name=page_texts,json=pageTexts,proto3" json:"page_texts,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -346,11 +348,21 @@ func (x *GetRulesRequest) GetLanguage() string {
 	return ""
 }
 
+func (x *GetRulesRequest) GetPageTexts() bool {
+	if x != nil {
+		return x.PageTexts
+	}
+	return false
+}
+
 type GetRulesResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// A JSON object with language, pay_table, lines and that language's texts; see
 	// docs/reference/game-releases.md#rules. It is empty if the release has no rules.
-	RulesJson     string `protobuf:"bytes,1,opt,name=rules_json,json=rulesJson,proto3" json:"rules_json,omitempty"`
+	RulesJson string `protobuf:"bytes,1,opt,name=rules_json,json=rulesJson,proto3" json:"rules_json,omitempty"`
+	// The operator's texts for the language, as JSON; see docs/reference/brands.md#languages. Take
+	// each text from the first file that has it. If none does, use the English one.
+	LanguageFiles []string `protobuf:"bytes,2,rep,name=language_files,json=languageFiles,proto3" json:"language_files,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -390,6 +402,13 @@ func (x *GetRulesResponse) GetRulesJson() string {
 		return x.RulesJson
 	}
 	return ""
+}
+
+func (x *GetRulesResponse) GetLanguageFiles() []string {
+	if x != nil {
+		return x.LanguageFiles
+	}
+	return nil
 }
 
 type ListPlayerRoundsRequest struct {
@@ -837,13 +856,16 @@ const file_edgereel_v1_lobby_proto_rawDesc = "" +
 	"\x10GetModuleRequest\x12\x16\n" +
 	"\x06digest\x18\x01 \x01(\tR\x06digest\"'\n" +
 	"\x11GetModuleResponse\x12\x12\n" +
-	"\x04wasm\x18\x01 \x01(\fR\x04wasm\"E\n" +
+	"\x04wasm\x18\x01 \x01(\fR\x04wasm\"d\n" +
 	"\x0fGetRulesRequest\x12\x16\n" +
 	"\x06digest\x18\x01 \x01(\tR\x06digest\x12\x1a\n" +
-	"\blanguage\x18\x02 \x01(\tR\blanguage\"1\n" +
+	"\blanguage\x18\x02 \x01(\tR\blanguage\x12\x1d\n" +
+	"\n" +
+	"page_texts\x18\x03 \x01(\bR\tpageTexts\"X\n" +
 	"\x10GetRulesResponse\x12\x1d\n" +
 	"\n" +
-	"rules_json\x18\x01 \x01(\tR\trulesJson\"]\n" +
+	"rules_json\x18\x01 \x01(\tR\trulesJson\x12%\n" +
+	"\x0elanguage_files\x18\x02 \x03(\tR\rlanguageFiles\"]\n" +
 	"\x17ListPlayerRoundsRequest\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x12\n" +
 	"\x04game\x18\x02 \x01(\tR\x04game\x12\x16\n" +

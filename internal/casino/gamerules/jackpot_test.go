@@ -1,9 +1,11 @@
 package gamerules
 
 import (
+	"math"
 	"strings"
 	"testing"
 
+	"github.com/edgereel/edgereel/internal/casino/languages"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -11,18 +13,61 @@ func TestWithJackpot(t *testing.T) {
 	pool := &wallet.JackpotPool{ID: "gold", Tiers: []wallet.JackpotTier{
 		{Name: "mini", RatePPM: 5000, SeedMinor: 1000, OddsMinor: 500_000}, {Name: "grand", RatePPM: 2500, SeedMinor: 50_000, CapMinor: 550_000},
 	}}
-	for rules, want := range map[string][]string{
-		"": {`"language":"id"`, "menambah 1% ", "10,00 EUR", "0,25%"},
-		`{"language":"de","lines":[[1]],"sections":[{"title":"Regeln"}]}`: {
-			`"language":"de","lines":[[1]]`, "Regeln", "adds 1% ", "mini pot starts at 10.00 EUR", "grows by 0.5% ", "divided by 5000.00 EUR",
-			"every 1000000.00 EUR", "limit of 5500.00 EUR", "first 4000.00 EUR", "same time",
-		},
+	file, _, err := languages.Parse(`{"language":"pt","jackpot":{"title":"Acumulado","tier":"{rate} para {tier}, desde {seed}."}}`)
+	if err != nil {
+		t.Fatal(err)
+	}
+	rulesIn := func(tag string) string {
+		return `{"language":"` + tag + `","lines":[[1]],"sections":[{"title":"Studio"}]}`
+	}
+	for _, test := range []struct {
+		rules, language string
+		want            []string
+	}{
+		{"", "ID-id", []string{`{"language":"id"`, "menambah 1% ", "10,00 EUR", "0,25%"}},
+		{rulesIn("de"), "en", []string{
+			`{"language":"de","lines":[[1]]`, "Studio", `"language":"en"`, "adds 1% ", "mini pot starts at 10.00 EUR", "grows by 0.5% ", "divided by 5,000.00 EUR",
+			"every 1,000,000.00 EUR", "limit of 5,500.00 EUR", "first 4,000.00 EUR", "same time",
+			`"A round wins it with a chance of its cost divided by ",{"minor":"500000","currency":"EUR","exponent":2}`,
+		}},
+		{rulesIn("de"), "de", []string{"adds 1\u00a0% ", "divided by 5.000,00 EUR"}},
+		{rulesIn("en"), "pt-BR", []string{`{"language":"en"`, `"language":"pt"`, "Acumulado", "0,5% para mini, desde 10,00 EUR. A round wins"}},
+		{rulesIn("pt-PT"), "ja", []string{"0.5% para mini"}},
+		{rulesIn("id"), "", []string{"dibagi 5.000,00 EUR"}},
 	} {
-		got, err := WithJackpot(rules, "ID-id", pool, wallet.Currency{Code: "EUR", Exponent: 2})
-		for _, part := range want {
-			if err != nil || !strings.Contains(got, part) || strings.Contains(got, "%!") {
-				t.Errorf("want %q in %s: %v", part, got, err)
+		got, err := WithJackpot(test.rules, test.language, languages.Supplied{"pt": file.Pack()}, pool, wallet.Currency{Code: "EUR", Exponent: 2})
+		for _, part := range test.want {
+			if err != nil || !strings.Contains(got, part) || strings.Contains(got, "null") {
+				t.Errorf("%s: want %q in %s: %v", test.language, part, got, err)
 			}
 		}
+	}
+}
+
+func TestLocale_MoneyIsExact(t *testing.T) {
+	for _, test := range []struct {
+		language string
+		amount   amount
+		want     string
+	}{
+		{"pt-BR", amount{1_000_000, "BRL", 2}, "10.000,00 BRL"},
+		{"ja", amount{1_000_000, "JPY", 0}, "1,000,000 JPY"},
+		{"hi", amount{1_000_000_005, "INR", 2}, "1,00,00,000.05 INR"},
+		{"fa", amount{1_250, "KWD", 3}, "۱٫۲۵۰ KWD"},
+		{"en", amount{math.MaxInt64, "BTC", 8}, "92,233,720,368.54775807 BTC"},
+		{"en", amount{99_999_999, "BTC", 8}, "0.99999999 BTC"},
+		{"<b>", amount{1, "BTC", 8}, "0.00000001 BTC"},
+	} {
+		if got := localeOf(test.language).money(test.amount); got != test.want {
+			t.Errorf("%s: got %s, want %s", test.language, got, test.want)
+		}
+	}
+}
+
+func TestWithJackpot_DisplayNameStaysText(t *testing.T) {
+	tiers := []wallet.JackpotTier{{Name: "flash", RatePPM: 5000, SeedMinor: 1000, OddsMinor: 500_000}}
+	got, err := WithJackpot("", "en", nil, &wallet.JackpotPool{Tiers: tiers, DisplayNames: []string{"雷 {seed} %s"}}, wallet.Currency{Code: "EUR", Exponent: 2})
+	if want := "The 雷 {seed} %s pot starts at 10.00 EUR"; err != nil || !strings.Contains(got, want) {
+		t.Errorf("want %q in %s: %v", want, got, err)
 	}
 }

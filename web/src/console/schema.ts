@@ -43,15 +43,15 @@ export interface UnblockPlayerResponse { wallets: BlockedWallet[]; blocks: Block
 export interface ListOpenRoundsRequest { minAgeSeconds: string; limit: number }
 export interface OpenRound { wallet: string; currency: string; exponent: number; session: string; game: string; round: Round; heldMinor: string; sessionOpenedAtMs: string; abandoned: boolean; approver: string }
 export interface ListOpenRoundsResponse { rounds: OpenRound[]; total: string; positions: Position[] }
-export interface GetBrandRequest { operator: string }
+export interface GetBrandRequest { operator: string; language: string }
 export interface RoundCostLimit { currency: string; maxRoundCostMinor: string; higherRoundCostMinor: string }
 export interface JurisdictionProfile { name: string; minCycleMs: string; roundCostLimits: RoundCostLimit[]; noFeatureBuy: boolean; realityCheckIntervalMs: string; presentation: PresentationRules; confirmIncreases: boolean; gameSwitchMs: string }
 export interface Bets { currency: string; levelsMinor: string[]; defaultMinor: string; maxRoundCostMinor: string }
 export interface CatalogueGame { game: string; modes: string[]; bets: Bets[]; version: string }
 export interface Catalogue { bets: Bets[]; games: CatalogueGame[] }
 export interface BrandCurrency { currency: string; exponent: number; minStakeMinor: string; maxStakeMinor: string }
-export interface Brand { operator: string; revision: string; jurisdiction: string; profile: JurisdictionProfile; minCycleMs: string; secondApprover: boolean; frameOrigins: string[]; timeZone: string; abandonedAfterMs: string; realityCheckIntervalMs: string; catalogue: Catalogue; hasCatalogue: boolean; changedAtMs: string; currencies: BrandCurrency[]; seamless: boolean; outboxHeld: boolean; jackpotsHeld: boolean; jackpots: JackpotPool[] }
-export interface GetBrandResponse { brand: Brand }
+export interface Brand { operator: string; revision: string; jurisdiction: string; profile: JurisdictionProfile; minCycleMs: string; secondApprover: boolean; frameOrigins: string[]; timeZone: string; abandonedAfterMs: string; realityCheckIntervalMs: string; catalogue: Catalogue; hasCatalogue: boolean; changedAtMs: string; currencies: BrandCurrency[]; seamless: boolean; outboxHeld: boolean; jackpotsHeld: boolean; jackpots: JackpotPool[]; languages: string[] }
+export interface GetBrandResponse { brand: Brand; languageJson: string }
 export interface ListBrandsRequest {  }
 export interface ListBrandsResponse { brands: Brand[] }
 export interface ListJackpotsRequest { operator: string; withShards: boolean }

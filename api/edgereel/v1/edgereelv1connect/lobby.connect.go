@@ -92,7 +92,8 @@ type LobbyServiceClient interface {
 	// GetModule returns a game's module, so that a player can verify a round. Only games
 	// listed in browser.open_games are available.
 	GetModule(context.Context, *v1.GetModuleRequest) (*v1.GetModuleResponse, error)
-	// GetRules returns the rules, pay table and labels of a release in one language.
+	// GetRules returns the rules, pay table and labels of a release in one language. It can
+	// instead return the operator's texts for the page.
 	GetRules(context.Context, *v1.GetRulesRequest) (*v1.GetRulesResponse, error)
 	// ListPlayerRounds returns the wallet's rounds in one game, newest first. Each page covers
 	// at most 200 of the wallet's operations, so it can be empty without being the last one.
@@ -119,7 +120,8 @@ type LobbyServiceHandler interface {
 	// GetModule returns a game's module, so that a player can verify a round. Only games
 	// listed in browser.open_games are available.
 	GetModule(context.Context, *v1.GetModuleRequest) (*v1.GetModuleResponse, error)
-	// GetRules returns the rules, pay table and labels of a release in one language.
+	// GetRules returns the rules, pay table and labels of a release in one language. It can
+	// instead return the operator's texts for the page.
 	GetRules(context.Context, *v1.GetRulesRequest) (*v1.GetRulesResponse, error)
 	// ListPlayerRounds returns the wallet's rounds in one game, newest first. Each page covers
 	// at most 200 of the wallet's operations, so it can be empty without being the last one.

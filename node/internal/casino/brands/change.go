@@ -20,7 +20,7 @@ const none = "none"
 
 // ownFields lists what an operator may change itself. A new field of SetBrandRequest needs
 // an administrator until it is listed.
-var ownFields = []string{"frame_origins", "time_zone", "abandoned_after_ms", "reality_check_interval_ms", "catalogue", "remove_catalogue", "jackpots"}
+var ownFields = []string{"frame_origins", "time_zone", "abandoned_after_ms", "reality_check_interval_ms", "catalogue", "remove_catalogue", "jackpots", "language_json", "remove_language"}
 
 // changedFields returns the sorted names of the settings in a request.
 func changedFields(req *edgereelv1.SetBrandRequest) (names []string) {

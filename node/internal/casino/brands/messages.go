@@ -30,6 +30,7 @@ func (s *Store) Summary(o *wallet.Operator) *edgereelv1.Brand {
 		FrameOrigins: set.FrameOrigins, TimeZone: cmp.Or(set.TimeZone, "UTC"),
 		AbandonedAfterMs: set.AbandonedAfterMS, RealityCheckIntervalMs: o.RealityCheckIntervalMS(), Currencies: currencyMessages(set.Currencies),
 		Seamless: o.Seamless(), OutboxHeld: o.Seamless() && set.SeamlessCluster != s.Cluster, JackpotsHeld: o.JackpotsHeld(s.Cluster),
+		Languages: s.languageTags(o.Operator),
 	}
 }
 

@@ -3,7 +3,7 @@
 //
 // The registry is the source of truth. A change commits there with the next revision, and
 // each shard's leader copies it into the ledger, which enforces it. An operator from
-// node.yaml exists only in the shards until its first change.
+// node.yaml exists only in the shards until its first change. Language files stay in the registry.
 package brands
 
 import (

@@ -301,10 +301,12 @@ export interface GetModuleResponse {
 export interface GetRulesRequest {
   readonly digest: string;
   readonly language: string;
+  readonly pageTexts: boolean;
 }
 
 export interface GetRulesResponse {
   readonly rulesJson: string;
+  readonly languageFiles: string[];
 }
 
 export interface ListPlayerRoundsRequest {
@@ -696,9 +698,11 @@ export const fields: Record<string, Record<string, string>> = {
   GetRulesRequest: {
     digest: "string",
     language: "string",
+    pageTexts: "boolean",
   },
   GetRulesResponse: {
     rulesJson: "string",
+    languageFiles: "string[]",
   },
   ListPlayerRoundsRequest: {
     wallet: "string",

@@ -1,0 +1,161 @@
+package languages
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+)
+
+const (
+	maxCharacters = 1000
+	// maxListed limits the faults and the unknown keys in one message.
+	maxListed = 10
+	// countPlaceholder selects a text's plural form.
+	countPlaceholder = "{count}"
+)
+
+var (
+	placeholderPattern = regexp.MustCompile(`\{\w+\}`)
+	pluralForms        = []string{"zero", "one", "two", "few", "many", otherForm}
+)
+
+// Parse reads and checks a file. It leaves out empty texts, which translation tools write for
+// untranslated ones. It also leaves out unknown keys, which may be from another release, and
+// returns a warning about them.
+func Parse(text string) (f *File, warnings []string, err error) {
+	members, err := readObject(strings.NewReader(text))
+	if err != nil {
+		return nil, nil, err
+	}
+	written, _ := members["language"].(string)
+	tag, err := Tag(written)
+	if err != nil {
+		return nil, nil, fmt.Errorf(`key "language": %w`, err)
+	}
+	delete(members, "language")
+	c := checker{file: newFile(tag)}
+	for _, name := range slices.Sorted(maps.Keys(members)) {
+		c.addSection(name, members[name])
+	}
+	switch {
+	case len(c.faults) > 0:
+		return nil, nil, errors.New(shortList(c.faults, "; "))
+	case c.texts == 0:
+		return nil, nil, errors.New("the file has no known text under page, errors or jackpot: start from the output of `edgereel operator show --language TAG`")
+	case tag == english().Language && c.reworded > english().count()*3/4:
+		// Such a file would at once replace the texts of all players who read English.
+		return nil, nil, errors.New(`the file looks like a translation, but its key "language" is still en: set it to the translation's tag`)
+	case len(c.unknown) > 0:
+		warnings = []string{"these keys are unknown, and were ignored: " + shortList(c.unknown, ", ")}
+	}
+	return c.file, warnings, nil
+}
+
+func (f *File) count() int { return len(f.Page) + len(f.Errors) + len(f.Jackpot) }
+
+// checker compares a file's texts with the English ones, and collects the valid ones.
+type checker struct {
+	file            *File
+	faults, unknown []string
+	texts, reworded int
+}
+
+func (c *checker) addSection(name string, value any) {
+	originals := english().sections()[name]
+	members, isObject := value.(map[string]any)
+	switch {
+	case originals == nil:
+		c.unknown = append(c.unknown, fmt.Sprintf("%.40q", name))
+		return
+	case !isObject:
+		c.faults = append(c.faults, name+" must be an object")
+	}
+	for _, key := range slices.Sorted(maps.Keys(members)) {
+		original := originals[key]
+		if original == nil {
+			c.unknown = append(c.unknown, fmt.Sprintf("%.40q", name+"."+key))
+		} else if text, err := checkText(members[key], original[otherForm]); err != nil {
+			c.faults = append(c.faults, fmt.Sprintf("%s.%s %s", name, key, err))
+		} else if len(text) > 0 {
+			c.file.sections()[name][key] = text
+			if c.texts++; !maps.Equal(text, original) {
+				c.reworded++
+			}
+		}
+	}
+}
+
+// checkText returns the forms of a text that are not empty.
+func checkText(value any, original string) (Text, error) {
+	forms, isPlural := value.(map[string]any)
+	if !isPlural {
+		forms = map[string]any{otherForm: value}
+	} else if !strings.Contains(original, countPlaceholder) {
+		return nil, errors.New("must be a string, because only a text with {count} has plural forms")
+	}
+	text := Text{}
+	for _, name := range slices.Sorted(maps.Keys(forms)) {
+		form, isString := forms[name].(string)
+		switch {
+		case !slices.Contains(pluralForms, name):
+			return nil, fmt.Errorf("has the plural form %.20q: use %s", name, strings.Join(pluralForms, ", "))
+		case !isString && forms[name] != nil:
+			return nil, errors.New("must be a string")
+		case strings.TrimSpace(form) == "":
+			continue
+		}
+		if err := checkForm(form, original, name != otherForm); err != nil {
+			return nil, err
+		}
+		text[name] = form
+	}
+	if len(text) > 0 && text[otherForm] == "" {
+		return nil, errors.New(`needs the plural form "other"`)
+	}
+	return text, nil
+}
+
+// checkForm also rejects bidirectional overrides, which could reverse the digits of an amount.
+// A form such as "one" may spell its number out.
+func checkForm(form, original string, countIsOptional bool) error {
+	got, want := placeholders(form), placeholders(original)
+	if countIsOptional && !slices.Contains(got, countPlaceholder) {
+		want = slices.DeleteFunc(want, func(p string) bool { return p == countPlaceholder })
+	}
+	switch {
+	case utf8.RuneCountInString(form) > maxCharacters:
+		return fmt.Errorf("is longer than %d characters", maxCharacters)
+	case strings.ContainsFunc(form, unicode.IsControl) || strings.ContainsAny(form, "\u202d\u202e"):
+		return errors.New("has a line break or another control character")
+	case strings.ContainsRune(form, utf8.RuneError):
+		return errors.New("has a character that was lost in a conversion: save the original as UTF-8")
+	case !slices.Equal(got, want):
+		return fmt.Errorf("has %.80s, but must have %s", describe(got), describe(want))
+	case strings.ContainsAny(placeholderPattern.ReplaceAllString(form, ""), "{}"):
+		return errors.New("has a brace that is not part of a placeholder")
+	}
+	return nil
+}
+
+func placeholders(form string) []string {
+	return slices.Sorted(slices.Values(placeholderPattern.FindAllString(form, -1)))
+}
+
+func describe(placeholders []string) string {
+	if len(placeholders) == 0 {
+		return "no placeholder"
+	}
+	return strings.Join(placeholders, " ")
+}
+
+func shortList(items []string, separator string) string {
+	if len(items) > maxListed {
+		items = append(items[:maxListed:maxListed], fmt.Sprintf("and %d more", len(items)-maxListed))
+	}
+	return strings.Join(items, separator)
+}

@@ -1,0 +1,55 @@
+package languages
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"unicode/utf8"
+
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
+)
+
+const (
+	// MaxBytes limits a file as UTF-8 without white space, so that it fits into one request.
+	MaxBytes = 56 << 10
+	// maxSavedBytes leaves space for indentation and escapes.
+	maxSavedBytes = 1 << 20
+)
+
+var errTooLarge = fmt.Errorf("the file is larger than %d KiB without its white space: shorten the texts", MaxBytes>>10)
+
+// Compact returns a saved file as UTF-8 without white space or needless escapes. The file may have
+// a byte order mark, or be UTF-16. Only its syntax is checked, because the node may know other texts.
+func Compact(r io.Reader) ([]byte, error) {
+	members, err := readObject(r)
+	if err != nil {
+		return nil, err
+	}
+	return encode(members, ""), nil
+}
+
+func readObject(r io.Reader) (members map[string]any, err error) {
+	text, err := io.ReadAll(io.LimitReader(transform.NewReader(r, unicode.BOMOverride(transform.Nop)), maxSavedBytes+1))
+	switch {
+	case err != nil:
+		return nil, err
+	case len(text) > maxSavedBytes:
+		return nil, errTooLarge
+	case !utf8.Valid(text) || bytes.IndexByte(text, 0) >= 0:
+		return nil, errors.New("the file is neither UTF-8 nor UTF-16 with a byte order mark: save it as UTF-8")
+	}
+	err = json.Unmarshal(text, &members)
+	if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {
+		return nil, fmt.Errorf("line %d is not valid JSON: %w", 1+bytes.Count(text[:syntax.Offset], []byte("\n")), syntax)
+	}
+	switch {
+	case err != nil || members == nil:
+		return nil, errors.New("the file must be a JSON object with the keys language, page, errors and jackpot")
+	case len(encode(members, "")) > MaxBytes:
+		return nil, errTooLarge
+	}
+	return members, nil
+}
