@@ -49,6 +49,7 @@ var dayActs = actList{
 	{name: "staff", run: (*day).hireStaff, check: (*day).checkNamesDoNotApprove},
 	{name: "isolation", run: (*day).checkBrandIsolation, check: (*day).checkBrandIsolation, repeatable: true},
 	{name: "brand", run: (*day).addBrand, check: (*day).checkAddedBrand},
+	{name: "language", run: (*day).addLanguage, check: (*day).checkAddedLanguage},
 	{name: "seamless", run: (*day).addSeamlessBrand, needs: "backup", check: (*day).checkSeamlessBrand},
 	{name: "jackpots", run: (*day).offerJackpots, needs: "seamless staff", check: (*day).winJackpots},
 	{name: "currency", run: (*day).addCurrency, needs: "backup", check: (*day).checkAddedCurrency},

@@ -56,6 +56,7 @@ type brandFlags struct {
 
 type operatorSet struct {
 	brandFlags
+	languageFlags
 	ResumeOutbox   bool `help:"Let this cluster call a seamless operator's wallet after a restore or a recovery."`
 	ResumeJackpots bool `help:"Let the operator's jackpots take rounds after a restore or a recovery."`
 }
@@ -64,7 +65,7 @@ type operatorSet struct {
 type operatorReport struct {
 	Schema   int    `json:"schema"`
 	Operator string `json:"operator"`
-	Shards   int    `json:"shards"` // the number of shards that have the new profile, which is all of them
+	Shards   int    `json:"shards"` // the number of shards that have the new profile, which is all of them; 0 after a change of a language
 
 	Warnings []string `json:"warnings,omitempty"`
 }
@@ -82,6 +83,10 @@ Pass --resume-outbox only after the old cluster has stopped for good, because bo
 otherwise take bets; see docs/casino/seamless-wallet.md. Before --resume-jackpots, correct
 the pots for prizes that the restore has lost; see docs/casino/promotions.md.
 
+A language file has the texts of the play page and the terms of jackpots. Print one to
+translate with edgereel operator show --language. Change one language at a time, without
+other settings; see docs/reference/brands.md#languages.
+
 ` + brandExitCodes + `
 
 Examples:
@@ -89,14 +94,19 @@ Examples:
   edgereel operator set demo --min-cycle-ms 2500 --reason "new licence" --json
   edgereel operator set demo --currency BTC --decimals 8 --max-stake-minor 1000000 --reason "new market"
   edgereel operator set demo --frame-origin https://casino.example --time-zone Europe/Malta --reason "new site"
+  edgereel operator set demo --language-file pt.json --reason "new market"
   edgereel operator set acme-se --resume-outbox --reason "restored as prod-2"
   edgereel operator set demo --resume-jackpots --reason "pots reconciled"`
 }
 
 // Run changes the operator's profile in every shard.
 func (o *operatorSet) Run(ctx context.Context, std *streams) error {
-	req, err := o.request(o.ResumeOutbox, o.ResumeJackpots)
+	req, err := o.change()
 	if err != nil {
+		return err
+	}
+	req.ResumeOutbox, req.ResumeJackpots = o.ResumeOutbox, o.ResumeJackpots
+	if err := o.addTo(req); err != nil {
 		return err
 	}
 	if o.ResumeOutbox {
@@ -105,11 +115,9 @@ func (o *operatorSet) Run(ctx context.Context, std *streams) error {
 	return o.setBrand(ctx, std, req, "updated the profile of")
 }
 
-func (o *brandFlags) request(resumeOutbox, resumeJackpots bool) (req *edgereelv1.SetBrandRequest, err error) {
-	req = &edgereelv1.SetBrandRequest{
-		ProfileName: o.Profile, Jurisdiction: o.Jurisdiction, MinCycleMs: o.MinCycleMS, FrameOrigins: o.FrameOrigin, TimeZone: o.TimeZone,
-		ResumeOutbox: resumeOutbox, ResumeJackpots: resumeJackpots,
-	}
+// addTo completes a request that has only the settings of the command's own flags.
+func (o *brandFlags) addTo(req *edgereelv1.SetBrandRequest) (err error) {
+	req.ProfileName, req.Jurisdiction, req.MinCycleMs, req.FrameOrigins, req.TimeZone = o.Profile, o.Jurisdiction, o.MinCycleMS, o.FrameOrigin, o.TimeZone
 	if yes, err := strconv.ParseBool(o.SecondApprover); err == nil {
 		req.SecondApprover = &yes
 	}
@@ -123,18 +131,18 @@ func (o *brandFlags) request(resumeOutbox, resumeJackpots bool) (req *edgereelv1
 	if o.Currency != "" {
 		req.Currencies = append(req.Currencies, currency)
 	} else if proto.Size(currency) > 0 {
-		return nil, usage("--decimals, --min-stake-minor and --max-stake-minor need --currency")
+		return usage("--decimals, --min-stake-minor and --max-stake-minor need --currency")
 	}
 	if o.ProfileFile != "" {
 		if req.Profile, err = readBrandFile(o.ProfileFile, brandfile.ReadProfile); err != nil {
-			return nil, err
+			return err
 		}
 	}
 	if proto.Size(req) == 0 {
-		return nil, usage("pass at least one setting: --help lists them")
+		return usage("pass at least one setting: --help lists them")
 	}
 	req.Operator, req.Reason = o.Operator, o.Reason
-	return req, nil
+	return nil
 }
 
 type operatorCreate struct {
@@ -164,8 +172,8 @@ func (o *operatorCreate) Run(ctx context.Context, std *streams) error {
 	if o.Jurisdiction == nil && o.Profile == "" && o.ProfileFile == "" {
 		return usage("pass --jurisdiction, --profile or --profile-file")
 	}
-	req, err := o.request(false, false)
-	if err != nil {
+	req := &edgereelv1.SetBrandRequest{}
+	if err := o.addTo(req); err != nil {
 		return err
 	}
 	req.Create, req.Seamless = true, o.Seamless
@@ -193,6 +201,10 @@ func (r reachFlags) setBrand(ctx context.Context, std *streams, req *edgereelv1.
 	for _, warning := range report.Warnings {
 		fmt.Fprintln(std.err, "warning:", warning)
 	}
+	if changesLanguage(req) {
+		_, err = fmt.Fprintf(std.out, "language files of %s: %s\n", report.Operator, languageList(res.GetBrand()))
+		return err
+	}
 	_, err = fmt.Fprintf(std.out, "%s %s in %d shards\n", done, report.Operator, report.Shards)
 	return err
 }
@@ -206,6 +218,9 @@ func sendBrandChange(ctx context.Context, as *client.Operator, req *edgereelv1.S
 		res, err := as.SetBrand(ctx, req)
 		if err == nil && len(res.GetBrand().GetCurrencies()) < len(req.GetCurrencies()) {
 			return nil, errors.New("the currency was not set, because the node is too old: upgrade every node, and run the command again")
+		}
+		if err == nil && changesLanguage(req) && len(res.GetPositions()) > 0 { // the node has ignored the language, and asked the shards
+			return nil, errNoLanguages
 		}
 		if err == nil && dropsVersion8Keys(req, res.GetBrand()) {
 			return nil, errors.New("the change was stored without its jackpots, version and game_switch_ms keys, because the node is too old: finish the upgrade, and run the command again")

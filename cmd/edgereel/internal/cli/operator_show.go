@@ -16,6 +16,7 @@ import (
 type operatorShow struct {
 	reachFlags
 	Operator string `arg:"" optional:"" help:"Operator id (default: that of your token)."`
+	Language string `help:"Print the language file for this tag instead of the settings." placeholder:"TAG"`
 }
 
 // brandsReport is the --json output of operator list and operator show.
@@ -40,6 +41,8 @@ type brandReport struct {
 
 	Seamless   bool `json:"seamless,omitempty"`    // true if the casino keeps its players' balances
 	OutboxHeld bool `json:"outbox_held,omitempty"` // true if this cluster does not call the casino's wallet until it is resumed
+
+	Languages []string `json:"languages,omitempty"` // the tags of the operator's language files
 }
 
 type currencyReport struct {
@@ -65,6 +68,7 @@ func newBrandsReport(brands ...*edgereelv1.Brand) *brandsReport {
 			MinCycleMS: b.GetMinCycleMs(), SecondApprover: b.GetSecondApprover(), FrameOrigins: append([]string{}, b.GetFrameOrigins()...),
 			TimeZone: b.GetTimeZone(), AbandonedAfterMS: b.GetAbandonedAfterMs(), RealityCheckIntervalMS: b.GetRealityCheckIntervalMs(),
 			HasCatalogue: b.GetHasCatalogue(), Currencies: newCurrencyReports(b), Seamless: b.GetSeamless(), OutboxHeld: b.GetOutboxHeld(),
+			Languages: b.GetLanguages(),
 		})
 	}
 	return report
@@ -72,11 +76,16 @@ func newBrandsReport(brands ...*edgereelv1.Brand) *brandsReport {
 
 // Help is shown by --help.
 func (*operatorShow) Help() string {
-	return `Exit codes: 0 shown, 1 rejected, 2 usage.
+	return `With --language, it prints the texts that players read in that language, as the JSON that
+edgereel operator set --language-file accepts. Untranslated texts are in English, so the
+output is also the template for a new language.
+
+Exit codes: 0 shown, 1 rejected, 2 usage.
 
 Examples:
   edgereel operator show
-  edgereel operator show demo --json`
+  edgereel operator show demo --json
+  edgereel operator show demo --language pt > pt.json`
 }
 
 // Run shows one operator.
@@ -86,6 +95,9 @@ func (o *operatorShow) Run(ctx context.Context, std *streams) error {
 		return err
 	}
 	defer closeClient(c)
+	if o.Language != "" {
+		return o.printLanguage(ctx, std.out, c.Operator(file.OperatorToken))
+	}
 	brand, err := c.Operator(file.OperatorToken).Brand(ctx, o.Operator)
 	if err != nil {
 		return err
@@ -120,6 +132,9 @@ func printBrand(out io.Writer, b *edgereelv1.Brand) error {
 		{"reality check", interval(b.GetRealityCheckIntervalMs(), "none")},
 	} {
 		fmt.Fprintf(out, "%-16s %v\n", row[0], row[1])
+	}
+	if len(b.GetLanguages()) > 0 {
+		fmt.Fprintf(out, "%-16s %s\n", "language files", languageList(b))
 	}
 	if b.GetSeamless() {
 		fmt.Fprintf(out, "%-16s seamless: the casino keeps the balances\n", "wallet")

@@ -33,12 +33,13 @@ func cashOutputs() map[string]any {
 
 func TestOperatorSet_Request(t *testing.T) {
 	cycle := int64(0)
-	req, err := (&brandFlags{Operator: "demo", SecondApprover: "false", MinCycleMS: &cycle, Reason: "r"}).request(false, false)
+	req := &edgereelv1.SetBrandRequest{}
+	err := (&brandFlags{Operator: "demo", SecondApprover: "false", MinCycleMS: &cycle, Reason: "r"}).addTo(req)
 	if err != nil || req.SecondApprover == nil || req.GetSecondApprover() || req.MinCycleMs == nil || req.Jurisdiction != nil {
 		t.Errorf("request %v, %v", req, err)
 	}
 	var failed *failure
-	if _, err := (&brandFlags{Operator: "demo", Reason: "r"}).request(false, false); !errors.As(err, &failed) || failed.code != ExitUsage {
+	if err := (&brandFlags{Operator: "demo", Reason: "r"}).addTo(&edgereelv1.SetBrandRequest{}); !errors.As(err, &failed) || failed.code != ExitUsage {
 		t.Errorf("nothing to change: %v", err)
 	}
 }
