@@ -379,14 +379,23 @@ test("a console link carries any id, and no id is mistaken for a credential", as
   assert.deepEqual(parseRoute("money/w"), parseRoute(walletLink("w").slice(1)));
 });
 
-test("each translation has every text, with the same placeholders", async () => {
-  const { translations } = await load("play/texts");
-  const placeholders = (texts) =>
-    Object.fromEntries(
-      Object.entries(texts).map(([key, text]) => [key, (text.other ?? text).match(/\{\w+\}/g)?.sort()]),
-    );
-  for (const translation of Object.values(translations)) {
-    for (const part of ["page", "errors"])
-      assert.deepEqual(placeholders(translation[part]), placeholders(translations.en[part]));
-  }
+test("the English file has the client's sentences", async () => {
+  const { sentences } = await load("play/texts");
+  assert.deepEqual(JSON.parse(readFileSync("../internal/casino/languages/en.json")).errors, sentences());
+});
+
+test("each text comes from the first file that has it, with that file's plural rules", async (context) => {
+  globalThis.document = { documentElement: {} };
+  context.after(() => delete globalThis.document);
+  const { setLanguage, t, describeFailure } = await load("play/texts");
+  setLanguage("ru-RU", [
+    { language: "ru-RU", page: { spin: "a" }, errors: { too_fast: "b" } },
+    { language: "ru", page: { spin: "c", ways: { few: "{count} d", other: "{count} e" } }, errors: { too_fast: "f" } },
+  ]);
+  const ways = [1, 22].map((count) => t("ways", { count }));
+  assert.deepEqual([t("spin"), ...ways, t("minutes", { count: 21 })], ["a", "1 e", "22 d", "21 minutes"]);
+  assert.equal(describeFailure({ effect: "not_applied", code: "too_fast" }), "b");
+  assert.match(describeFailure({ effect: "not_applied", code: "time_limit" }), /^You have reached/);
+  setLanguage("id-ID");
+  assert.deepEqual([t("spin"), document.documentElement.lang], ["Putar", "id"]);
 });

@@ -29,7 +29,7 @@ func pageTests(t *testing.T) func(p *process, file string, env ...string) {
 	t.Helper()
 	node, chromium := clientTool(t, "node"), clientTool(t, "chromium")
 	clientTool(t, webFolder+"/node_modules/.bin/playwright-core")
-	inputs.Files(t, webFolder+"/test", webFolder+"/src", webFolder+"/package.json", webFolder+"/package-lock.json")
+	inputs.Files(t, webFolder+"/test", webFolder+"/src", webFolder+"/package.json", webFolder+"/package-lock.json", "../../../games/harbor-lines/rules.json")
 	inputs.Variables("EDGEREEL_PAGE_SEED", "EDGEREEL_PAGE_MOVES", "EDGEREEL_SCREENSHOTS", "EDGEREEL_LONG")
 	declareTypeScriptClient(t)
 	return func(p *process, file string, env ...string) {
@@ -96,7 +96,7 @@ func pages(t *testing.T, rounds string) {
 	c.ask(new(any), "play", "--game", "lantern-ways", "--players", "3", "--stake", "10", "--rounds", rounds)
 	auditor := c.runAny("cluster", "token", "ann", "--role", "auditor", "--config", filepath.Join(c.dir, "nodes", "eu-west-1", "node.yaml"))
 	env := []string{"EDGEREEL_TRUSTED_KEYS=" + c.trustedKeys(t, "browser"), "EDGEREEL_AUDITOR_TOKEN=" + strings.TrimSpace(auditor.stdout), "EDGEREEL_ROUNDS=" + rounds}
-	for _, file := range []string{"play.test.js", "console.test.js"} {
+	for _, file := range []string{"play.test.js", "console.test.js", "language.test.js"} {
 		run(c.dev, file, env...)
 		for _, n := range c.file.Nodes {
 			c.awaitCaughtUp(n.Node)

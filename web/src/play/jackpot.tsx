@@ -2,6 +2,7 @@
 
 import type { Jackpot, JackpotPrize } from "@edgereel/client";
 import { useEffect, useState } from "preact/hooks";
+import { tierOf } from "../common/tiers";
 import { useSeconds } from "./protection";
 import type { PlayState } from "./state";
 import { t } from "./texts";
@@ -27,23 +28,28 @@ export function PotBar({ state, jackpot, free }: { state: PlayState; jackpot: Ja
   const note = jackpot.status !== "active" ? "potPaused" : free ? "potFree" : state.pots.stale ? "potStale" : undefined;
   return (
     <div class={note ? "pots dormant" : "pots"}>
-      {jackpot.pots.map(({ tier, amountMinor }) => (
-        <p key={tier}>
-          <span>{t("jackpotTier", { tier })}</span> <Pot amountMinor={amountMinor} money={state.money} />
-        </p>
-      ))}
+      {jackpot.pots.map(({ tier, amountMinor }) => {
+        const { name, capMinor } = tierOf(jackpot, tier);
+        return (
+          <p key={tier}>
+            <span>{t("jackpotTier", { tier: name })}</span> <Pot amountMinor={amountMinor} money={state.money} />
+            {capMinor > 0n && <small>{t("mustDrop", { amount: state.money(capMinor) })}</small>}
+          </p>
+        );
+      })}
       {note && <small>{t(note)}</small>}
     </div>
   );
 }
 
 /** Screen readers get the prize from the outcome line. */
-export function Prize({ prize, open, money }: { prize: JackpotPrize; open: boolean; money: PlayState["money"] }) {
+export function Prize({ state, prize, open }: { state: PlayState; prize: JackpotPrize; open: boolean }) {
+  const amount = state.money(prize.prizeMinor);
   return (
     <div class="prize" aria-hidden="true">
       <p>
-        <span>{t("jackpotTier", { tier: prize.tier })}</span>
-        <b>{money(prize.prizeMinor)}</b>
+        <span>{t("jackpotTier", { tier: state.tierName(prize) })}</span>
+        <b style={{ "--characters": String(amount.length) }}>{amount}</b>
         {open && <small>{t("prizeHeld")}</small>}
       </p>
     </div>

@@ -6,12 +6,13 @@ import { render } from "preact";
 import { useState } from "preact/hooks";
 import { Dialog } from "./dialog";
 import { Exit, LobbyLink } from "./exit";
+import { loadLanguage, recallLanguage } from "./language";
 import { Slot } from "./slot";
 import { PlayState } from "./state";
-import { describeFailure, setLanguage, t } from "./texts";
+import { describeFailure, t } from "./texts";
 
 export async function startLaunched(): Promise<void> {
-  setLanguage(navigator.language);
+  recallLanguage();
   render(
     <main class="launched">
       <div class="stage">
@@ -23,7 +24,7 @@ export async function startLaunched(): Promise<void> {
   const result = await launch();
   if (result.effect === "applied") {
     const { player, wallet, game, language } = result.value;
-    setLanguage(language);
+    await loadLanguage(player, language);
     document.title = game.name || game.id;
     const state = new PlayState(player, wallet, result.value);
     render(<Page state={state} launched={result.value} />, document.body);
@@ -31,7 +32,7 @@ export async function startLaunched(): Promise<void> {
     state.lobby.ready();
     return state.lobby.balance(state.balanceMinor);
   }
-  if (result.language) setLanguage(result.language);
+  if (result.language) recallLanguage(result.language);
   const lobby = new Lobby(result);
   lobby.stopped(result.code);
   render(

@@ -4,12 +4,13 @@ import { useEffect, useState } from "preact/hooks";
 import { Header } from "../common/parts";
 import { type Site, start, useRoute } from "../common/site";
 import { Connection, Gaps, Regions } from "./connection";
+import { loadLanguage } from "./language";
 import { startLaunched } from "./launched";
 import { Lobby } from "./lobby";
 import { Payments, Rounds } from "./rounds";
 import { Slot } from "./slot";
 import { PlayState } from "./state";
-import { setLanguage } from "./texts";
+import { language, setLanguage } from "./texts";
 import { loadVerifier } from "./verify";
 import "./play.css";
 import "./jackpot.css";
@@ -82,7 +83,7 @@ async function withLobby(site: Site) {
   if (!wallet || !token)
     throw new Error("Open this page from your operator's site. The link must end in #wallet=…&token=…");
   const player = new Player({ nodes: site.nodes, wallet, token });
-  const [read, games] = await Promise.all([player.wallet(), player.games()]);
+  const [read, games] = await Promise.all([player.wallet(), player.games(), loadLanguage(player, language)]);
   if (read.effect !== "applied") throw new Error(explain(read));
   if (games.effect !== "applied") throw new Error(explain(games));
   // A disabled game stays listed if the player has an open round in it, so that they can finish the round.

@@ -57,7 +57,7 @@ export function useNotice(
   if (state.finished)
     return notice(
       t("finished"),
-      [resultOf(state, state.finished.result), describePrize(state.finished.result?.jackpot, money)],
+      [resultOf(state, state.finished.result), describePrize(state.finished.result?.jackpot, money, state.tierName)],
       [t("continue"), () => state.dismissFinished()],
     );
   if (session.openRound) return undefined;

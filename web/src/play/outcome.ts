@@ -6,8 +6,12 @@ type Played = Pick<PlayResponse, "incident" | "roundWinMinor" | "roundWinFractio
   freeRound?: { roundCappedMinor: bigint } | undefined;
 };
 
-export function describePrize(prize: JackpotPrize | undefined, money: (minor: Amount) => string): string {
-  return prize ? t("withPrize", { tier: prize.tier, prize: money(prize.prizeMinor) }) : "";
+export function describePrize(
+  prize: JackpotPrize | undefined,
+  money: (minor: Amount) => string,
+  tierName = ({ tier }: JackpotPrize) => tier,
+): string {
+  return prize ? t("withPrize", { tier: tierName(prize), prize: money(prize.prizeMinor) }) : "";
 }
 
 /** Describes the outcome of a step. A round counts as a win only if it returns more than it cost. */

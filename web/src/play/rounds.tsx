@@ -102,7 +102,7 @@ export function Rounds({ state, game, session }: { state: PlayState; game: Game;
                 {state.money(winMinor)}
                 {jackpot && (
                   <small>
-                    {t("jackpotTier", { tier: jackpot.tier })} {state.money(jackpot.prizeMinor)}
+                    {t("jackpotTier", { tier: state.tierName(jackpot) })} {state.money(jackpot.prizeMinor)}
                   </small>
                 )}
               </>,

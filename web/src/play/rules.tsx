@@ -71,8 +71,8 @@ export function RulesText({ game, jackpot, rules, roles, absence, stakeMinor, mo
       ) : (
         <p>{t(absence)}</p>
       )}
-      {rules?.sections.map(({ title, paragraphs }, i) => (
-        <div key={i} lang={rules.language} dir="auto">
+      {rules?.sections.map(({ title, paragraphs, language = rules.language }, i) => (
+        <div key={i} lang={language} dir="auto">
           <h3>{title}</h3>
           {paragraphs.map((text, n) => (
             <p key={n}>{text}</p>

@@ -162,7 +162,7 @@ export function Slot(props: Props) {
         )}
         <ScreenView {...look} game={game.id} shown={display.shown} bonus={Boolean(display.bonus)} reels={display.reels}>
           {prize && display.won && latest?.costMinor && prize.prizeMinor > latest.costMinor ? (
-            <Prize prize={prize} open={latest.roundOpen} money={money} />
+            <Prize state={state} prize={prize} open={latest.roundOpen} />
           ) : null}
         </ScreenView>
         <WinList {...look} shown={display.text ? display.shown : undefined} />
@@ -171,7 +171,7 @@ export function Slot(props: Props) {
         {round || spinBet || purchases.length > 0 ? display.text : t("noBets")}
         {/* Preact recreates empty text nodes on each render, which can make a screen reader repeat the result. */}
         {display.text && display.shown?.feature ? <small> · {featureOf(display.shown, rules)}</small> : null}
-        {prize && <small class="with-prize"> {describePrize(prize, money)}</small>}
+        {prize && <small class="with-prize"> {describePrize(prize, money, state.tierName)}</small>}
       </p>
       <p class="facts">
         {state.launched?.demo && <span class="badge">{t("demo")}</span>}

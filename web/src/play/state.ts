@@ -22,6 +22,7 @@ import {
   playUntilKnown,
   roundWinOf,
 } from "@edgereel/client/page";
+import { tierNameOf } from "../common/tiers";
 import type { Step } from "../verify/replay";
 import { describeLossLimit } from "./advice";
 import { saveProof } from "./proof";
@@ -112,6 +113,9 @@ export class PlayState {
   }
 
   readonly money = (minor: Amount) => formatMoney(minor, this.wallet, language);
+
+  readonly tierName = (prize: JackpotPrize) =>
+    tierNameOf(prize, [...this.pots.jackpots, this.current?.session.rules?.jackpot]);
 
   get canPlay(): boolean {
     return !this.busy && !this.ended && !this.finished && !this.lobby.paused;

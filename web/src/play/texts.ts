@@ -1,47 +1,55 @@
-// The page's texts in the player's language. To add a language, copy translations/id.json and list it below.
+// The page's texts in the player's language.
 
 import type { Failure } from "@edgereel/client";
 import { type ExplainOptions, english, explain, type Sentences } from "@edgereel/client/page";
-import en from "./translations/en.json";
-import id from "./translations/id.json";
+import { page as englishPage } from "../../../internal/casino/languages/en.json";
+import { errors as indonesianErrors, page as indonesianPage } from "../../../internal/casino/languages/id.json";
 
-export type TextKey = keyof typeof en.page;
+export type TextKey = keyof typeof englishPage;
 
-interface Translation {
-  /** A text with {count} may have one form for each plural category. */
-  page: Record<TextKey, string | (Partial<Record<Intl.LDMLPluralRule, string>> & { other: string })>;
-  errors: Required<Sentences>;
+/** A text with {count} may have one form for each plural category. */
+type Text = string | (Partial<Record<Intl.LDMLPluralRule, string>> & { other: string });
+
+/** The part of a language file that the page uses. A node has checked it. */
+export interface LanguageFile {
+  language: string;
+  page?: Partial<Record<TextKey, Text>>;
+  errors?: Partial<Sentences>;
 }
 
-export const translations = { en: { ...en, errors: english }, id } satisfies Record<string, Translation>;
+/** The page contains the built-in languages, so that it can explain a launch that reaches no node. */
+const builtIn: LanguageFile[] = [{ language: "id", page: indonesianPage, errors: indonesianErrors }];
 
 /** The player's language. It formats numbers and selects the game's rules, even if the page has no translation. */
 export let language = "en";
-let translated: keyof typeof translations = "en";
+/** A text comes from the first of these files that has it, or else from the English one. */
+let files: LanguageFile[] = [];
 
-export function setLanguage(tag: string | null | undefined): void {
+/** `supplied` is what a node has returned for the language. */
+export function setLanguage(tag: string | null | undefined, supplied?: LanguageFile[]): void {
   try {
     language = Intl.getCanonicalLocales(tag || "en")[0] ?? "en";
   } catch {
     language = "en";
   }
-  const known = [language, new Intl.Locale(language).language].find((name) => Object.hasOwn(translations, name));
-  translated = (known ?? "en") as typeof translated;
-  document.documentElement.lang = translated;
+  files = supplied ?? builtIn.filter((file) => file.language === new Intl.Locale(language).language);
+  document.documentElement.lang = files[0]?.language ?? "en";
 }
 
 export function t(key: TextKey, values: Record<string, string | number> = {}): string {
-  const forms = (translations[translated] as Translation).page[key];
+  const file = files.find(({ page }) => page?.[key]);
+  const forms: Text = file?.page?.[key] ?? englishPage[key];
   const text =
     typeof forms === "string"
       ? forms
-      : (forms[new Intl.PluralRules(translated).select(Number(values.count))] ?? forms.other);
+      : (forms[new Intl.PluralRules(file?.language ?? "en").select(Number(values.count))] ?? forms.other);
   return text.replace(/\{(\w+)\}/g, (_, name) => String(values[name]));
 }
 
-export const isTextKey = (key: string): key is TextKey => Object.hasOwn(en.page, key);
+export const isTextKey = (key: string): key is TextKey => Object.hasOwn(englishPage, key);
 
-export const sentences = (): Sentences => translations[translated].errors;
+export const sentences = (): typeof english =>
+  Object.assign({}, english, ...files.map(({ errors }) => errors).reverse());
 
 export function describeFailure(failure: Failure, amounts?: ExplainOptions["amounts"]): string {
   return explain(failure, { language, sentences: sentences(), amounts });

@@ -14,6 +14,7 @@ import {
   stakesOf,
 } from "@edgereel/client/page";
 import { plural } from "../common/format";
+import { tierNameOf } from "../common/tiers";
 import type { Bookmark, Bookmarks } from "./bookmark";
 import { type Book, finish, persist, readBook, refresh } from "./books";
 import {
@@ -332,10 +333,10 @@ export class Adapter {
   async #announce(step: PlayResponse | undefined): Promise<void> {
     if (!step?.jackpot) return;
     this.onPrize();
-    const { tier, prizeMinor } = step.jackpot;
+    const tier = tierNameOf(step.jackpot, [this.#launched.session.rules?.jackpot]);
     await this.#ask(
       "Added to your balance",
-      `The ${tier} jackpot has paid you ${this.#launched.money(prizeMinor)}, in addition to what the game shows.`,
+      `The ${tier} jackpot has paid you ${this.#launched.money(step.jackpot.prizeMinor)}, in addition to what the game shows.`,
     );
   }
 

@@ -2,13 +2,14 @@
 
 import { loadRules, type Pots } from "@edgereel/client/game";
 import { explain, type LaunchedGame } from "@edgereel/client/page";
+import { tierOf } from "../common/tiers";
 import type { Screen } from "./adapter";
 
 export function describePots({ jackpots: [jackpot], stale }: Pots, money: LaunchedGame["money"]): string {
   if (!jackpot) return "";
   if (jackpot.status !== "active") return "The jackpot is paused";
-  const amounts = jackpot.pots.map(({ tier, amountMinor }) => `${tier} ${money(amountMinor)}`).join(", ");
-  return `Jackpot: ${amounts}${stale ? " (may be out of date)" : ""}`;
+  const amounts = jackpot.pots.map(({ tier, amountMinor }) => `${tierOf(jackpot, tier).name} ${money(amountMinor)}`);
+  return `Jackpot: ${amounts.join(", ")}${stale ? " (may be out of date)" : ""}`;
 }
 
 /** The node adds an active jackpot's rules as the last section of a game's rules. */

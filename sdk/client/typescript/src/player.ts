@@ -106,6 +106,12 @@ export class Player {
     return read.effect === "applied" ? applied(read.value.rulesJson) : asNotApplied(read);
   }
 
+  /** Returns the operator's language files for a language as JSON, in the order in which to look a text up. */
+  async languageFiles(language: string, options: Options = {}): Promise<Applied<string[]> | NotApplied> {
+    const read = await this.#ask("GetRules", { language, pageTexts: true }, options);
+    return read.effect === "applied" ? applied(read.value.languageFiles) : asNotApplied(read);
+  }
+
   /** Reads the pots. A display must not steer failovers, so it asks each connected node at most once. `Pots` repeats it. */
   async jackpots(
     filter: RequestOf<"GetJackpots"> = {},

@@ -1,5 +1,6 @@
 import { type Amount, scaleAmount } from "../page/amount.js";
 import { actionsOf } from "../page/bets.js";
+import { type Currency, formatMoney } from "../page/money.js";
 import type { Player } from "../player.js";
 import { type Applied, applied, type NotApplied, type Options } from "../result.js";
 import type { Game, Round } from "../schema.js";
@@ -13,7 +14,8 @@ export interface Label {
 /** A release's rules in one language. Show every string as text, never as HTML. */
 export interface Rules {
   readonly language: string;
-  readonly sections: { title: string; paragraphs: string[] }[];
+  /** A jackpot's section names its own language. */
+  readonly sections: { title: string; paragraphs: string[]; language?: string }[];
   readonly payTable: { symbol: string; pays: { count: string; win_x: string }[] }[];
   readonly lines: number[][];
   readonly symbols: ReadonlyMap<string, string>;
@@ -25,6 +27,9 @@ export interface Rules {
 export interface Choice extends Label {
   readonly bet: Bet;
 }
+
+/** A piece of a paragraph of a jackpot's terms. */
+type Part = string | (Currency & { minor: string });
 
 /** Loads the rules of the release that the player is on. The value is undefined if that release has none. */
 export async function loadRules(
@@ -38,6 +43,10 @@ export async function loadRules(
   if (!read.value) return applied(undefined);
   const { pay_table: payTable = [], lines = [], ...texts } = JSON.parse(read.value);
   for (const key of ["symbols", "features", "modes", "actions"]) texts[key] = new Map(Object.entries(texts[key] ?? {}));
+  const format = (part: Part) => (typeof part === "string" ? part : formatMoney(BigInt(part.minor), part, language));
+  for (const section of texts.sections ?? []) {
+    if (section.parts) section.paragraphs = section.parts.map((parts: Part[]) => parts.map(format).join(""));
+  }
   return applied({ ...texts, payTable, lines });
 }
 
