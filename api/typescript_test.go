@@ -28,6 +28,13 @@ var scalars = map[protoreflect.Kind]string{
 // rejects a response without them. A field of any other message type is optional.
 var requiredMessages = map[protoreflect.Name]bool{"Wallet": true, "Session": true, "Position": true, "ErrorDetail": true, "GameAccess": true}
 
+// laterFields were added to a type that the client had already exported. They are optional in that
+// type, so that programs which build such a value still compile. The decoder always sets them.
+var laterFields = map[protoreflect.FullName]bool{
+	"edgereel.v1.JackpotTier.display_name": true, "edgereel.v1.Jackpot.cap_rule": true, "edgereel.v1.PlayResponse.jackpot_pot_minor": true,
+	"edgereel.v1.GameAccess.revision": true,
+}
+
 // add writes a message and those in it, and gives its name.
 func (ts *typeScript) add(m protoreflect.MessageDescriptor) string {
 	if ts.seen[m.Name()] {
@@ -50,8 +57,11 @@ func (ts *typeScript) add(m protoreflect.MessageDescriptor) string {
 		if f.Message() != nil && !f.IsList() && !requiredMessages[f.Message().Name()] {
 			mark = "?"
 		}
-		types += fmt.Sprintf("  readonly %s%s: %s;\n", f.JSONName(), mark, kind)
 		fields += fmt.Sprintf("    %s: %q,\n", f.JSONName(), kind+mark)
+		if laterFields[f.FullName()] {
+			mark = "?"
+		}
+		types += fmt.Sprintf("  readonly %s%s: %s;\n", f.JSONName(), mark, kind)
 	}
 	fmt.Fprintf(&ts.types, "export interface %s {\n%s}\n\n", m.Name(), types)
 	fmt.Fprintf(&ts.fields, "  %s: {\n%s  },\n", m.Name(), fields)

@@ -142,8 +142,8 @@ func (c *potCluster) crowdWaits(crowd []*potPlayer, neighbour *potPlayer, lasts 
 }
 
 // The first two tiers have the same mean odds and RTP. The third makes ten claims a second.
-func TestJackpot_NobodyQueuesBehindClaims(t *testing.T) {
-	tier.CI(t)
+func TestLong_NobodyQueuesBehindClaims(t *testing.T) {
+	tier.Long(t)
 	withPots(t, threeRegions, func(c *potCluster) {
 		c.setPools("rival", pools.Certain("sure", 100, tableGame))
 		neighbour := c.newPlayer("rival", "ap-south", tableGame)
@@ -159,7 +159,7 @@ func TestJackpot_NobodyQueuesBehindClaims(t *testing.T) {
 			{Name: "frequent", RatePpm: 5000, SeedMinor: 40, OddsMinor: 4000},
 		} {
 			c.setPools("acme", &edgereelv1.JackpotPool{Id: fmt.Sprint("pool", i), Currency: "EUR", Games: []string{tableGame}, Tiers: []*edgereelv1.JackpotTier{terms}})
-			losing, winning := c.crowdWaits(crowd, neighbour, time.Duration(tier.Size(15, 60))*time.Second)
+			losing, winning := c.crowdWaits(crowd, neighbour, time.Minute)
 			c.Logf("%s: p99 of losing spins %s; the other brand's winner waits up to %s", terms.GetName(), losing, winning)
 			if i == 0 {
 				usualLosing, usualWinning = losing, winning

@@ -42,21 +42,35 @@ func mulDiv(a, b, c uint64) uint64 {
 	return quotient
 }
 
-// DrawAt returns what a uniform value draws under cap rule 2, without terms and roll. Each tier owns
-// a fixed range of the values, so that a nearly full pot takes no chance from another tier.
+// cappedShare returns how many times its weight each capped tier gets of the values that the other
+// tiers leave to a round. That is at least the round's counted cost.
+func (p *JackpotPool) cappedShare(counted uint64) uint64 {
+	left, weights := uint64(math.MaxUint64), uint64(0)
+	for _, t := range p.Tiers {
+		if t.CapMinor == 0 {
+			left -= counted * p.weight(t)
+		} else {
+			weights += p.weight(t)
+		}
+	}
+	return left / weights
+}
+
+// DrawAt returns what a uniform value draws under cap rule 2, without terms and roll. No tier's range
+// of values depends on a pot, so a nearly full pot takes no chance from another tier.
 func (p *JackpotPool) DrawAt(value uint64, costMinor int64) JackpotDraw {
-	counted, most := uint64(p.CountedMinor(costMinor)), uint64(p.MaxCostMinor())
+	counted := uint64(p.CountedMinor(costMinor))
 	for i, t := range p.Tiers {
-		weight := p.weight(t)
-		if value >= most*weight {
-			value -= most * weight
+		weight, share := p.weight(t), counted
+		if t.CapMinor != 0 {
+			share = p.cappedShare(counted)
+		}
+		if value >= share*weight {
+			value -= share * weight
 			continue
 		}
 		if t.CapMinor == 0 {
-			if value < counted*weight {
-				return JackpotDraw{Tier: uint8(i + 1)}
-			}
-			break
+			return JackpotDraw{Tier: uint8(i + 1)}
 		}
 		dropsAtMinor := t.CapMinor - int64(min(t.span(), mulDiv(counted*weight, t.span(), value+1)/2))
 		if counted > 0 && dropsAtMinor <= p.HighestPotMinor(t, costMinor) {
@@ -70,8 +84,9 @@ func (p *JackpotPool) DrawAt(value uint64, costMinor int64) JackpotDraw {
 // HighestPotMinor returns the pot at which a round's chance fills a capped tier's range of values.
 // A larger pot counts as this one.
 func (p *JackpotPool) HighestPotMinor(t JackpotTier, costMinor int64) int64 {
-	high, low := bits.Mul64(t.span(), uint64(p.CountedMinor(costMinor)))
-	gap, rest := bits.Div64(high, low, 2*uint64(p.MaxCostMinor()))
+	counted := uint64(p.CountedMinor(costMinor))
+	high, low := bits.Mul64(t.span(), counted)
+	gap, rest := bits.Div64(high, low, 2*p.cappedShare(counted))
 	return t.CapMinor - int64(gap+min(rest, 1))
 }
 

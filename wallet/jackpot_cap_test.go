@@ -70,9 +70,9 @@ func TestJackpot_TheShardDecidesACappedTier(t *testing.T) {
 	declined.Claim, declined.Reading = w.award(0).Claim, wallet.PotReading{OthersMinor: 600, SpentMinor: 603, Wins: 3}
 	w.decides(declined, 1001, false)
 
-	// A round of 100 counts a full pot as 102 below its cap, where it has all of the tier's values.
+	// A round of 100 counts a full pot as 2 below its cap, where it has all of the tier's values.
 	w.must(reads(1e9, 603, 3))
-	w.decides(w.needing(first, 5, 12_898), 12_898, true)
+	w.decides(w.needing(first, 5, 12_998), 12_998, true)
 	w.must(&wallet.NewEpoch{Cluster: "c2", Epoch: 2})
 	if known := restored(t, w.s).CappedPots(); len(known) != 1 || known[0] != (wallet.KnownPot{Pot: grandPot}) {
 		t.Errorf("after a restore, the shard knows %+v", known)

@@ -36,7 +36,7 @@ func (o *PayJackpot) encode(w *writer) {
 	w.int(o.ToMinor)
 	w.uint(o.Number)
 	if o.Reading != (PotReading{}) {
-		w.byte(tagCapped)
+		w.byte(tagReading)
 		w.reading(o.Reading)
 	}
 }
@@ -52,7 +52,7 @@ func (o *PayJackpot) decode(r *reader) {
 	o.Meta.decode(r)
 	o.Wallet, o.Claim = r.id(), r.claimID()
 	o.SeedMinor, o.FromMinor, o.ToMinor, o.Number = r.int(), r.int(), r.int(), r.uint()
-	if o.Reading = (PotReading{}); r.tagged(tagCapped) {
+	if o.Reading = (PotReading{}); r.tagged(tagReading) {
 		o.Reading = r.potReading()
 		r.set(o.Reading != PotReading{})
 	}

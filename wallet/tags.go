@@ -18,6 +18,7 @@ const (
 	tagSeamless       = 0x5c
 	tagJackpot        = 0x5e
 	tagCapped         = 0x5f
+	tagReading        = 0x61
 )
 
 // Since version 7, the head of a snapshot ends with tagged fields too.

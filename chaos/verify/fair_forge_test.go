@@ -82,9 +82,9 @@ func encodeResult(r *wallet.Result) []byte {
 			b = appendValue(b, name, field)
 		}
 	}
-	for i, name := range []string{"Free", "Reality", "Carry", "SeedSeq", "Casino", "Jackpot"} {
+	for i, name := range []string{"Free", "Reality", "Carry", "SeedSeq", "Casino", "Jackpot", "PotMinor"} {
 		if field := v.FieldByName(name); !field.IsZero() {
-			b = appendValue(append(b, "\x40\x51\x58\x5a\x5c\x5e"[i]), name, field)
+			b = appendValue(append(b, "\x40\x51\x58\x5a\x5c\x5e\x5f"[i]), name, field)
 		}
 	}
 	return b

@@ -72,7 +72,7 @@ var samples = []sample{
 	{name: "missed", game: "harbor-lines", mode: "base", stakeMinor: 20, tiers: miniAndGrand, wanted: func(r *wallet.Result) bool { return r.Kind == wallet.KindPlay }, verdict: fairness.Fair},
 	{name: "declined", game: "harbor-lines", mode: "base", stakeMinor: 20, tiers: miniAndGrand, wanted: func(r *wallet.Result) bool { return r.Jackpot.Tier == "grand" && !hasPrize(r) }, verdict: fairness.Consistent},
 	{name: "pot_too_small", game: "harbor-lines", mode: "base", stakeMinor: 20, tiers: miniAndGrand[1:], capRule: 2, wanted: func(r *wallet.Result) bool { return r.PotMinor > 100 }, verdict: fairness.Fair},
-	{name: "shard_drop", game: "harbor-lines", mode: "base", stakeMinor: 500, seamless: true, tiers: miniAndGrand[1:], capRule: 2, wanted: hasPrize, verdict: fairness.Consistent},
+	{name: "seamless_shard_drop", game: "harbor-lines", mode: "base", stakeMinor: 500, seamless: true, tiers: miniAndGrand[1:], capRule: 2, wanted: hasPrize, verdict: fairness.Consistent},
 	{name: "seamless_drop", game: "harbor-lines", mode: "base", stakeMinor: 100, seamless: true, tiers: miniAndGrand[1:], wanted: hasPrize, verdict: fairness.Consistent},
 	{name: "carry_prize", game: "storm-peak", mode: "base", stakeMinor: 87, tiers: miniAndGrand[:1], wanted: carries, verdict: fairness.Consistent},
 	{name: "steps_prize", game: "storm-peak", mode: "buy", stakeMinor: 7, tiers: miniAndGrand, wanted: hasPrize, verdict: fairness.Consistent},

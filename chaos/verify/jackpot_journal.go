@@ -81,6 +81,8 @@ type claim struct {
 	wallet.JackpotClaim
 	// ContributedMinor is what the shard had put into the pot at the hit.
 	ContributedMinor int64
+	// Known is the shard's reading at the hit, under cap rule 2.
+	Known wallet.PotReading
 }
 
 type win struct {
@@ -221,7 +223,7 @@ func (a *auditor) countDraw(f *check.Fact, o *wallet.Play, res *wallet.Result) {
 		if int(hit) == i+1 {
 			s.Claims = append(s.Claims, claim{wallet.JackpotClaim{
 				ID: wallet.ClaimID{Epoch: f.Epoch, Seq: f.Seq}, Pot: id, Tier: tier, Roll: o.Jackpot.Roll, Wallet: o.Wallet, Round: res.Round, Capped: capped,
-			}, pot.Contributed.Minor})
+			}, pot.Contributed.Minor, s.known(id)})
 		}
 	}
 }

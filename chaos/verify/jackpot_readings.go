@@ -22,10 +22,10 @@ type potReadings struct {
 
 // readingRange covers a shard's readings between two wins. Seq is that of the first one.
 type readingRange struct {
-	Shard                           uint32
-	Seq, Wins                       uint64
-	LeastOthersMinor                int64
-	LeastSpentMinor, MostSpentMinor int64
+	Shard                             uint32
+	Seq, Wins                         uint64
+	LeastOthersMinor, MostOthersMinor int64
+	LeastSpentMinor, MostSpentMinor   int64
 }
 
 func (s *jackpotState) learn(id wallet.PotID, r wallet.PotReading, seq uint64) {
@@ -41,7 +41,15 @@ func (s *jackpotState) learn(id wallet.PotID, r wallet.PotReading, seq uint64) {
 		told.Ranges = slices.Insert(told.Ranges, i, readingRange{Seq: seq, Wins: r.Wins, LeastOthersMinor: r.OthersMinor, LeastSpentMinor: r.SpentMinor})
 	}
 	x := &told.Ranges[i]
-	x.LeastOthersMinor, x.LeastSpentMinor, x.MostSpentMinor = min(x.LeastOthersMinor, r.OthersMinor), min(x.LeastSpentMinor, r.SpentMinor), max(x.MostSpentMinor, r.SpentMinor)
+	x.LeastOthersMinor, x.MostOthersMinor = min(x.LeastOthersMinor, r.OthersMinor), max(x.MostOthersMinor, r.OthersMinor)
+	x.LeastSpentMinor, x.MostSpentMinor = min(x.LeastSpentMinor, r.SpentMinor), max(x.MostSpentMinor, r.SpentMinor)
+}
+
+func (s *jackpotState) known(id wallet.PotID) wallet.PotReading {
+	if told := s.Readings[id]; told != nil {
+		return told.Latest
+	}
+	return wallet.PotReading{}
 }
 
 // checkKnownPot computes the pot by which the shard had to decide a draw, from its journal alone.
@@ -51,10 +59,7 @@ func (a *auditor) checkKnownPot(f *check.Fact, id wallet.PotID, t wallet.Jackpot
 		return
 	}
 	s := &a.Jackpots
-	fundMinor := s.pot(id).Contributed.Minor
-	if told := s.Readings[id]; told != nil {
-		fundMinor += told.Latest.OthersMinor - told.Latest.SpentMinor
-	}
+	fundMinor := s.pot(id).Contributed.Minor + s.known(id).OthersMinor - s.known(id).SpentMinor
 	for _, c := range s.Claims {
 		if c.Pot == id && c.Capped.PotMinor != 0 {
 			fundMinor -= c.Capped.PotMinor - c.Tier.SeedMinor
@@ -78,8 +83,8 @@ func (a *auditor) checkCappedAward(f *check.Fact, c *claim, o *wallet.PayJackpot
 	switch {
 	case res.PotMinor != want && !a.Partial:
 		return fmt.Errorf("the jackpot claim was decided by a pot of %d, but its reading makes it %d", res.PotMinor, want)
-	case o.Number != 0 && o.Number != o.Reading.Wins+1:
-		return fmt.Errorf("jackpot win %d follows a reading of %d wins", o.Number, o.Reading.Wins)
+	case c.ID.Epoch == f.Epoch && o.Reading != c.Known && !o.Reading.Supersedes(c.Known):
+		return fmt.Errorf("the jackpot claim was decided by the reading %+v, although the shard already had %+v", o.Reading, c.Known)
 	}
 	return fairness.CheckCappedAward(c.Tier, c.Capped, o, res.PotMinor)
 }
@@ -120,6 +125,8 @@ func (p *potAudit) checkReadings(id wallet.PotID) (leastPaidMinor int64) {
 			p.fault(id, x.Shard, x.Seq, "the shard was told that %d had left the pot, but win %d spent up to %d and paid up to %d", x.LeastSpentMinor, last.Number, spentMinor, last.ToMinor)
 		case len(wins) == 0:
 			leastPaidMinor = max(leastPaidMinor, x.MostSpentMinor+leadMinor)
+		case wins[0].Empties && x.MostOthersMinor > wins[0].ToMinor:
+			p.fault(id, x.Shard, x.Seq, "the shard was told of contributions of %d elsewhere, but the total at win %d was only %d", x.MostOthersMinor, wins[0].Number, wins[0].ToMinor)
 		case x.MostSpentMinor+leadMinor > wins[0].FromMinor:
 			p.fault(id, x.Shard, x.Seq, "the pot was withheld: the shard was told that %d had left it, but only %d had before win %d", x.MostSpentMinor, wins[0].FromMinor-leadMinor, wins[0].Number)
 		}
@@ -127,17 +134,27 @@ func (p *potAudit) checkReadings(id wallet.PotID) (leastPaidMinor int64) {
 	return leastPaidMinor
 }
 
-// compareKnown requires each shard to learn what the registry had at first, and the registry to have
+// compareKnown requires each shard and the registry to reach each other's first values, and the registry to have
 // paid what the readings after the last win have spent.
 func (p *potAudit) compareKnown(first, now *potView, id wallet.PotID, offline bool) (found []check.Problem) {
 	if paidMinor := now.accounts[id].GetPaidMinor(); paidMinor < p.leastPaidMinor[id] {
 		found = append(found, potProblem(jackpotCheck, id, 0, 0, "the pot is withheld: the shards' readings imply that %d has left it, but only %d has", p.leastPaidMinor[id], paidMinor))
 	}
+	if offline {
+		return found
+	}
 	for _, shard := range slices.Sorted(maps.Keys(now.others[id])) {
-		known, elsewhere := now.others[id][shard], jackpot.AmountFrom(first.accounts[id].GetTotal()).Minus(first.reading(id, shard)).Minor
-		if known < elsewhere && !offline {
-			found = append(found, potProblem(check.Untold, id, shard, 0, "shard %d knows of contributions of %d elsewhere, but the registry has %d; run edgereel doctor", shard, known, elsewhere))
+		const text = "shard %d knows of contributions of %d elsewhere, but the registry has %d"
+		if known, has := now.others[id][shard], first.elsewhereMinor(id, shard); known < has {
+			found = append(found, potProblem(check.Untold, id, shard, 0, text+"; run edgereel doctor", shard, known, has))
+		}
+		if known, has := first.others[id][shard], now.elsewhereMinor(id, shard); known > has {
+			found = append(found, potProblem(jackpotCheck, id, shard, 0, text, shard, known, has))
 		}
 	}
 	return found
+}
+
+func (v *potView) elsewhereMinor(id wallet.PotID, shard uint32) int64 {
+	return jackpot.AmountFrom(v.accounts[id].GetTotal()).Minus(v.reading(id, shard)).Minor
 }

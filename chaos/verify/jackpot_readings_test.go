@@ -61,6 +61,14 @@ func TestCapRule2_PlantedLies(t *testing.T) {
 			p.read()
 		}
 	}
+	invented := func(rounds int) func(*pots) {
+		return func(p *pots) {
+			known := p.report().Capped
+			known[0].Reading.OthersMinor += 1e9
+			p.apply(&wallet.ReadPots{Pots: known})
+			p.playBoth(rounds)
+		}
+	}
 	anyDraw := func(o *wallet.Play) bool { return o.Jackpot.Capped.Tier != 0 && o.Jackpot.Capped.DropsAtMinor > 450 }
 	for name, tc := range map[string]struct {
 		lie  func(*pots)
@@ -73,9 +81,15 @@ func TestCapRule2_PlantedLies(t *testing.T) {
 			rewrite(p.house, func(*wallet.ReadPots) bool { return true }, func(o *wallet.ReadPots) { o.Pots[0].Reading.OthersMinor /= 2 })
 		}, "after other shards had reported"},
 		"ignored reading": {func(p *pots) {
-			rewrite(p.house, func(*wallet.ReadPots) bool { return true }, func(o *wallet.ReadPots) { o.Pots[0].Reading.OthersMinor += 50 })
-			p.playBoth(2)
+			earlier := func(o *wallet.ReadPots) bool { return o.Pots[0].Reading.Wins < p.book.Pots[0].Wins }
+			rewrite(p.house, earlier, func(o *wallet.ReadPots) { o.Pots[0].Reading.OthersMinor += 50 })
 		}, "the shard's records make it"},
+		"invented contributions":         {invented(0), "elsewhere, but the registry has"},
+		"earlier invented contributions": {invented(40), "but the total at win"},
+		"decided by an outdated reading": {func(p *pots) {
+			p.book.Pots[0].Total.Minor--
+			p.playBoth(20)
+		}, "although the shard already had"},
 		"chosen amount": {func(p *pots) {
 			rewrite(p.house, anyDraw, func(o *wallet.Play) { o.Jackpot.Capped.DropsAtMinor-- })
 		}, "the seeds yield tier 1 and a pot of"},
@@ -86,7 +100,9 @@ func TestCapRule2_PlantedLies(t *testing.T) {
 			rewrite(p.house, func(o *wallet.PayJackpot) bool { return o.Number != 0 }, func(o *wallet.PayJackpot) { o.SeedMinor, o.FromMinor, o.ToMinor, o.Number = 0, 0, 0, 0 })
 		}, "had to win"},
 		"decline without a cause": {func(p *pots) {
-			rewrite(p.house, func(o *wallet.PayJackpot) bool { return o.Number == 0 }, func(o *wallet.PayJackpot) { o.Reading.OthersMinor += 400 })
+			for _, h := range []*house{p.house, p.second} {
+				rewrite(h, func(o *wallet.PayJackpot) bool { return o.Number == 0 }, func(o *wallet.PayJackpot) { o.Reading.OthersMinor += 400 })
+			}
 		}, "its reading makes it"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -239,9 +239,12 @@ func TestDrills_TheLastOneCountsWhateverItsClock(t *testing.T) {
 	must(t, err)
 	const future, past = 9000, 1
 	for _, d := range []Drill{
-		{FinishedMS: future}, {FinishedMS: 100, Passed: true},
-		{FinishedMS: past}, {FinishedMS: future, Passed: true},
-		{FinishedMS: 200}, {FinishedMS: 300, Passed: true},
+		{FinishedMS: future},
+		{FinishedMS: 100, Passed: true},
+		{FinishedMS: past},
+		{FinishedMS: future, Passed: true},
+		{FinishedMS: 200},
+		{FinishedMS: 300, Passed: true},
 	} {
 		if d.Passed {
 			must(t, r.PutPassedDrill(t.Context(), d))

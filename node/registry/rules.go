@@ -32,7 +32,7 @@ import (
 // count of unsigned grants, and jackpots.
 //
 // Rules 6 let a cluster that comes from rules 1 to 4 keep draw algorithm 1, and added revisions,
-// the profiles of ledger version 9, cap rule 2, and awards for several claims at once.
+// the profiles of ledger version 9, cap rule 2, awards for several claims at once, and language files.
 const (
 	firstRules    = 1
 	actorRules    = 3

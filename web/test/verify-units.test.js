@@ -16,6 +16,7 @@ const unknowable = [
   [/^seamless\w* 1\.balanceMinor$/, "the casino keeps the balance"],
   [/^(?!steps)\w+ 1\.carryFraction$/, "the page does not know the carry before a round, which is below one minor unit"],
   [/^declined 1\.(terms|balanceMinor)$/, "a declined claim looks like a miss, with another operation in between"],
+  [/^seamless_shard_drop 1\.potMinor$/, "the page does not see the pot at which the claim was made"],
   [/\.walletSeq$/, "the wallet may have done something else in between"],
 ];
 

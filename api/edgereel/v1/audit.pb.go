@@ -7,12 +7,11 @@
 package edgereelv1
 
 import (
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
-
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -2989,51 +2988,48 @@ func file_edgereel_v1_audit_proto_rawDescGZIP() []byte {
 	return file_edgereel_v1_audit_proto_rawDescData
 }
 
-var (
-	file_edgereel_v1_audit_proto_msgTypes = make([]protoimpl.MessageInfo, 37)
-	file_edgereel_v1_audit_proto_goTypes  = []any{
-		(*GetShardsRequest)(nil),      // 0: edgereel.v1.GetShardsRequest
-		(*GetShardsResponse)(nil),     // 1: edgereel.v1.GetShardsResponse
-		(*ShardHead)(nil),             // 2: edgereel.v1.ShardHead
-		(*PrunedHistory)(nil),         // 3: edgereel.v1.PrunedHistory
-		(*SequenceRange)(nil),         // 4: edgereel.v1.SequenceRange
-		(*CurrencySum)(nil),           // 5: edgereel.v1.CurrencySum
-		(*HashAtRequest)(nil),         // 6: edgereel.v1.HashAtRequest
-		(*HashAtResponse)(nil),        // 7: edgereel.v1.HashAtResponse
-		(*ReadJournalRequest)(nil),    // 8: edgereel.v1.ReadJournalRequest
-		(*ReadJournalResponse)(nil),   // 9: edgereel.v1.ReadJournalResponse
-		(*JournalEntry)(nil),          // 10: edgereel.v1.JournalEntry
-		(*ReplayRequest)(nil),         // 11: edgereel.v1.ReplayRequest
-		(*ReplayResponse)(nil),        // 12: edgereel.v1.ReplayResponse
-		(*ReplayMismatch)(nil),        // 13: edgereel.v1.ReplayMismatch
-		(*ExportRoundRequest)(nil),    // 14: edgereel.v1.ExportRoundRequest
-		(*ExportRoundResponse)(nil),   // 15: edgereel.v1.ExportRoundResponse
-		(*GetCheckpointRequest)(nil),  // 16: edgereel.v1.GetCheckpointRequest
-		(*GetCheckpointResponse)(nil), // 17: edgereel.v1.GetCheckpointResponse
-		(*ConsistencyProof)(nil),      // 18: edgereel.v1.ConsistencyProof
-		(*AddVoterRequest)(nil),       // 19: edgereel.v1.AddVoterRequest
-		(*AddVoterResponse)(nil),      // 20: edgereel.v1.AddVoterResponse
-		(*RemoveVoterRequest)(nil),    // 21: edgereel.v1.RemoveVoterRequest
-		(*RemoveVoterResponse)(nil),   // 22: edgereel.v1.RemoveVoterResponse
-		(*DrainRequest)(nil),          // 23: edgereel.v1.DrainRequest
-		(*DrainResponse)(nil),         // 24: edgereel.v1.DrainResponse
-		(*StatusRequest)(nil),         // 25: edgereel.v1.StatusRequest
-		(*StatusResponse)(nil),        // 26: edgereel.v1.StatusResponse
-		(*NodeDigests)(nil),           // 27: edgereel.v1.NodeDigests
-		(*GroupHealth)(nil),           // 28: edgereel.v1.GroupHealth
-		(*VoterHealth)(nil),           // 29: edgereel.v1.VoterHealth
-		(*CatchUp)(nil),               // 30: edgereel.v1.CatchUp
-		(*MeshLink)(nil),              // 31: edgereel.v1.MeshLink
-		(*ModuleStatus)(nil),          // 32: edgereel.v1.ModuleStatus
-		(*RegistryStatus)(nil),        // 33: edgereel.v1.RegistryStatus
-		(*Member)(nil),                // 34: edgereel.v1.Member
-		(*ShardStatus)(nil),           // 35: edgereel.v1.ShardStatus
-		(*ShardLoad)(nil),             // 36: edgereel.v1.ShardLoad
-		(*JackpotAccount)(nil),        // 37: edgereel.v1.JackpotAccount
-		(*JackpotCounter)(nil),        // 38: edgereel.v1.JackpotCounter
-	}
-)
-
+var file_edgereel_v1_audit_proto_msgTypes = make([]protoimpl.MessageInfo, 37)
+var file_edgereel_v1_audit_proto_goTypes = []any{
+	(*GetShardsRequest)(nil),      // 0: edgereel.v1.GetShardsRequest
+	(*GetShardsResponse)(nil),     // 1: edgereel.v1.GetShardsResponse
+	(*ShardHead)(nil),             // 2: edgereel.v1.ShardHead
+	(*PrunedHistory)(nil),         // 3: edgereel.v1.PrunedHistory
+	(*SequenceRange)(nil),         // 4: edgereel.v1.SequenceRange
+	(*CurrencySum)(nil),           // 5: edgereel.v1.CurrencySum
+	(*HashAtRequest)(nil),         // 6: edgereel.v1.HashAtRequest
+	(*HashAtResponse)(nil),        // 7: edgereel.v1.HashAtResponse
+	(*ReadJournalRequest)(nil),    // 8: edgereel.v1.ReadJournalRequest
+	(*ReadJournalResponse)(nil),   // 9: edgereel.v1.ReadJournalResponse
+	(*JournalEntry)(nil),          // 10: edgereel.v1.JournalEntry
+	(*ReplayRequest)(nil),         // 11: edgereel.v1.ReplayRequest
+	(*ReplayResponse)(nil),        // 12: edgereel.v1.ReplayResponse
+	(*ReplayMismatch)(nil),        // 13: edgereel.v1.ReplayMismatch
+	(*ExportRoundRequest)(nil),    // 14: edgereel.v1.ExportRoundRequest
+	(*ExportRoundResponse)(nil),   // 15: edgereel.v1.ExportRoundResponse
+	(*GetCheckpointRequest)(nil),  // 16: edgereel.v1.GetCheckpointRequest
+	(*GetCheckpointResponse)(nil), // 17: edgereel.v1.GetCheckpointResponse
+	(*ConsistencyProof)(nil),      // 18: edgereel.v1.ConsistencyProof
+	(*AddVoterRequest)(nil),       // 19: edgereel.v1.AddVoterRequest
+	(*AddVoterResponse)(nil),      // 20: edgereel.v1.AddVoterResponse
+	(*RemoveVoterRequest)(nil),    // 21: edgereel.v1.RemoveVoterRequest
+	(*RemoveVoterResponse)(nil),   // 22: edgereel.v1.RemoveVoterResponse
+	(*DrainRequest)(nil),          // 23: edgereel.v1.DrainRequest
+	(*DrainResponse)(nil),         // 24: edgereel.v1.DrainResponse
+	(*StatusRequest)(nil),         // 25: edgereel.v1.StatusRequest
+	(*StatusResponse)(nil),        // 26: edgereel.v1.StatusResponse
+	(*NodeDigests)(nil),           // 27: edgereel.v1.NodeDigests
+	(*GroupHealth)(nil),           // 28: edgereel.v1.GroupHealth
+	(*VoterHealth)(nil),           // 29: edgereel.v1.VoterHealth
+	(*CatchUp)(nil),               // 30: edgereel.v1.CatchUp
+	(*MeshLink)(nil),              // 31: edgereel.v1.MeshLink
+	(*ModuleStatus)(nil),          // 32: edgereel.v1.ModuleStatus
+	(*RegistryStatus)(nil),        // 33: edgereel.v1.RegistryStatus
+	(*Member)(nil),                // 34: edgereel.v1.Member
+	(*ShardStatus)(nil),           // 35: edgereel.v1.ShardStatus
+	(*ShardLoad)(nil),             // 36: edgereel.v1.ShardLoad
+	(*JackpotAccount)(nil),        // 37: edgereel.v1.JackpotAccount
+	(*JackpotCounter)(nil),        // 38: edgereel.v1.JackpotCounter
+}
 var file_edgereel_v1_audit_proto_depIdxs = []int32{
 	2,  // 0: edgereel.v1.GetShardsResponse.shards:type_name -> edgereel.v1.ShardHead
 	37, // 1: edgereel.v1.GetShardsResponse.jackpots:type_name -> edgereel.v1.JackpotAccount

@@ -7,12 +7,11 @@
 package edgereelv1
 
 import (
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
-
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -1367,28 +1366,25 @@ func file_edgereel_v1_jackpot_proto_rawDescGZIP() []byte {
 	return file_edgereel_v1_jackpot_proto_rawDescData
 }
 
-var (
-	file_edgereel_v1_jackpot_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
-	file_edgereel_v1_jackpot_proto_goTypes  = []any{
-		(*JackpotPool)(nil),             // 0: edgereel.v1.JackpotPool
-		(*JackpotTier)(nil),             // 1: edgereel.v1.JackpotTier
-		(*Jackpot)(nil),                 // 2: edgereel.v1.Jackpot
-		(*JackpotPot)(nil),              // 3: edgereel.v1.JackpotPot
-		(*JackpotPrize)(nil),            // 4: edgereel.v1.JackpotPrize
-		(*JackpotPotId)(nil),            // 5: edgereel.v1.JackpotPotId
-		(*JackpotAmount)(nil),           // 6: edgereel.v1.JackpotAmount
-		(*JackpotAccount)(nil),          // 7: edgereel.v1.JackpotAccount
-		(*JackpotCounter)(nil),          // 8: edgereel.v1.JackpotCounter
-		(*JackpotWin)(nil),              // 9: edgereel.v1.JackpotWin
-		(*JackpotContribution)(nil),     // 10: edgereel.v1.JackpotContribution
-		(*JackpotAdjustment)(nil),       // 11: edgereel.v1.JackpotAdjustment
-		(*JackpotAdjustmentStatus)(nil), // 12: edgereel.v1.JackpotAdjustmentStatus
-		(*JackpotChange)(nil),           // 13: edgereel.v1.JackpotChange
-		(*JackpotPools)(nil),            // 14: edgereel.v1.JackpotPools
-		nil,                             // 15: edgereel.v1.JackpotAccount.ReadingsEntry
-	}
-)
-
+var file_edgereel_v1_jackpot_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
+var file_edgereel_v1_jackpot_proto_goTypes = []any{
+	(*JackpotPool)(nil),             // 0: edgereel.v1.JackpotPool
+	(*JackpotTier)(nil),             // 1: edgereel.v1.JackpotTier
+	(*Jackpot)(nil),                 // 2: edgereel.v1.Jackpot
+	(*JackpotPot)(nil),              // 3: edgereel.v1.JackpotPot
+	(*JackpotPrize)(nil),            // 4: edgereel.v1.JackpotPrize
+	(*JackpotPotId)(nil),            // 5: edgereel.v1.JackpotPotId
+	(*JackpotAmount)(nil),           // 6: edgereel.v1.JackpotAmount
+	(*JackpotAccount)(nil),          // 7: edgereel.v1.JackpotAccount
+	(*JackpotCounter)(nil),          // 8: edgereel.v1.JackpotCounter
+	(*JackpotWin)(nil),              // 9: edgereel.v1.JackpotWin
+	(*JackpotContribution)(nil),     // 10: edgereel.v1.JackpotContribution
+	(*JackpotAdjustment)(nil),       // 11: edgereel.v1.JackpotAdjustment
+	(*JackpotAdjustmentStatus)(nil), // 12: edgereel.v1.JackpotAdjustmentStatus
+	(*JackpotChange)(nil),           // 13: edgereel.v1.JackpotChange
+	(*JackpotPools)(nil),            // 14: edgereel.v1.JackpotPools
+	nil,                             // 15: edgereel.v1.JackpotAccount.ReadingsEntry
+}
 var file_edgereel_v1_jackpot_proto_depIdxs = []int32{
 	1,  // 0: edgereel.v1.JackpotPool.tiers:type_name -> edgereel.v1.JackpotTier
 	0,  // 1: edgereel.v1.Jackpot.pool:type_name -> edgereel.v1.JackpotPool

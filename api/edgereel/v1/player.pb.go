@@ -7,12 +7,11 @@
 package edgereelv1
 
 import (
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
-
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -1395,32 +1394,29 @@ func file_edgereel_v1_player_proto_rawDescGZIP() []byte {
 	return file_edgereel_v1_player_proto_rawDescData
 }
 
-var (
-	file_edgereel_v1_player_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
-	file_edgereel_v1_player_proto_goTypes  = []any{
-		(*GetWalletRequest)(nil),     // 0: edgereel.v1.GetWalletRequest
-		(*GetWalletResponse)(nil),    // 1: edgereel.v1.GetWalletResponse
-		(*ListGamesRequest)(nil),     // 2: edgereel.v1.ListGamesRequest
-		(*ListGamesResponse)(nil),    // 3: edgereel.v1.ListGamesResponse
-		(*Game)(nil),                 // 4: edgereel.v1.Game
-		(*Action)(nil),               // 5: edgereel.v1.Action
-		(*Mode)(nil),                 // 6: edgereel.v1.Mode
-		(*OpenSessionRequest)(nil),   // 7: edgereel.v1.OpenSessionRequest
-		(*OpenSessionResponse)(nil),  // 8: edgereel.v1.OpenSessionResponse
-		(*PlayRequest)(nil),          // 9: edgereel.v1.PlayRequest
-		(*PlayResponse)(nil),         // 10: edgereel.v1.PlayResponse
-		(*FreeRoundStep)(nil),        // 11: edgereel.v1.FreeRoundStep
-		(*LookUpStepRequest)(nil),    // 12: edgereel.v1.LookUpStepRequest
-		(*CloseSessionRequest)(nil),  // 13: edgereel.v1.CloseSessionRequest
-		(*CloseSessionResponse)(nil), // 14: edgereel.v1.CloseSessionResponse
-		(*Wallet)(nil),               // 15: edgereel.v1.Wallet
-		(*Position)(nil),             // 16: edgereel.v1.Position
-		(*Session)(nil),              // 17: edgereel.v1.Session
-		(*RealityCheck)(nil),         // 18: edgereel.v1.RealityCheck
-		(*JackpotPrize)(nil),         // 19: edgereel.v1.JackpotPrize
-	}
-)
-
+var file_edgereel_v1_player_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
+var file_edgereel_v1_player_proto_goTypes = []any{
+	(*GetWalletRequest)(nil),     // 0: edgereel.v1.GetWalletRequest
+	(*GetWalletResponse)(nil),    // 1: edgereel.v1.GetWalletResponse
+	(*ListGamesRequest)(nil),     // 2: edgereel.v1.ListGamesRequest
+	(*ListGamesResponse)(nil),    // 3: edgereel.v1.ListGamesResponse
+	(*Game)(nil),                 // 4: edgereel.v1.Game
+	(*Action)(nil),               // 5: edgereel.v1.Action
+	(*Mode)(nil),                 // 6: edgereel.v1.Mode
+	(*OpenSessionRequest)(nil),   // 7: edgereel.v1.OpenSessionRequest
+	(*OpenSessionResponse)(nil),  // 8: edgereel.v1.OpenSessionResponse
+	(*PlayRequest)(nil),          // 9: edgereel.v1.PlayRequest
+	(*PlayResponse)(nil),         // 10: edgereel.v1.PlayResponse
+	(*FreeRoundStep)(nil),        // 11: edgereel.v1.FreeRoundStep
+	(*LookUpStepRequest)(nil),    // 12: edgereel.v1.LookUpStepRequest
+	(*CloseSessionRequest)(nil),  // 13: edgereel.v1.CloseSessionRequest
+	(*CloseSessionResponse)(nil), // 14: edgereel.v1.CloseSessionResponse
+	(*Wallet)(nil),               // 15: edgereel.v1.Wallet
+	(*Position)(nil),             // 16: edgereel.v1.Position
+	(*Session)(nil),              // 17: edgereel.v1.Session
+	(*RealityCheck)(nil),         // 18: edgereel.v1.RealityCheck
+	(*JackpotPrize)(nil),         // 19: edgereel.v1.JackpotPrize
+}
 var file_edgereel_v1_player_proto_depIdxs = []int32{
 	15, // 0: edgereel.v1.GetWalletResponse.wallet:type_name -> edgereel.v1.Wallet
 	16, // 1: edgereel.v1.GetWalletResponse.position:type_name -> edgereel.v1.Position

@@ -7,12 +7,11 @@
 package edgereelv1
 
 import (
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
-
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -160,14 +159,11 @@ func file_edgereel_v1_upgrade_proto_rawDescGZIP() []byte {
 	return file_edgereel_v1_upgrade_proto_rawDescData
 }
 
-var (
-	file_edgereel_v1_upgrade_proto_msgTypes = make([]protoimpl.MessageInfo, 2)
-	file_edgereel_v1_upgrade_proto_goTypes  = []any{
-		(*HoldRequest)(nil),  // 0: edgereel.v1.HoldRequest
-		(*HoldResponse)(nil), // 1: edgereel.v1.HoldResponse
-	}
-)
-
+var file_edgereel_v1_upgrade_proto_msgTypes = make([]protoimpl.MessageInfo, 2)
+var file_edgereel_v1_upgrade_proto_goTypes = []any{
+	(*HoldRequest)(nil),  // 0: edgereel.v1.HoldRequest
+	(*HoldResponse)(nil), // 1: edgereel.v1.HoldResponse
+}
 var file_edgereel_v1_upgrade_proto_depIdxs = []int32{
 	0, // 0: edgereel.v1.UpgradeService.Hold:input_type -> edgereel.v1.HoldRequest
 	1, // 1: edgereel.v1.UpgradeService.Hold:output_type -> edgereel.v1.HoldResponse

@@ -28,6 +28,9 @@ func CheckCappedAward(t wallet.JackpotTier, c wallet.CappedClaim, o *wallet.PayJ
 	if potMinor < t.SeedMinor || potMinor > c.PotMinor {
 		return fmt.Errorf("the jackpot claim was made at a pot of %d, and cannot be decided by one of %d", c.PotMinor, potMinor)
 	}
+	if o.Number != 0 && o.Number != o.Reading.Wins+1 {
+		return fmt.Errorf("jackpot win %d follows a reading of %d wins", o.Number, o.Reading.Wins)
+	}
 	return checkPayment(t, o, potMinor >= c.DropsAtMinor, potMinor >= c.DropsAtMinor)
 }
 
@@ -118,7 +121,7 @@ func (a *audit) postPrize(o *wallet.PayJackpot, got, want *wallet.Result) error 
 	}
 	a.postWin(carry, wonBefore, got, want)
 	if a.potMinor == 0 {
-		return CheckAward(a.tier, a.hit.Jackpot.Roll, o)
+		return cmp.Or(require(o.Reading == wallet.PotReading{}, "only cap rule 2 has a reading"), CheckAward(a.tier, a.hit.Jackpot.Roll, o))
 	}
 	want.PotMinor = got.PotMinor
 	return CheckCappedAward(a.tier, wallet.CappedClaim{DropsAtMinor: a.hit.Jackpot.Capped.DropsAtMinor, PotMinor: a.potMinor}, o, got.PotMinor)

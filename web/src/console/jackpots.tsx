@@ -85,7 +85,9 @@ function Pots({ api, list }: { api: Api; list: ListJackpotsResponse }) {
           <>
             {potName(a.pot)} {a.ended && <State tone={a.fundMinor === "0" ? "none" : "held"}>ended</State>}
           </>,
-          ...[a.fundMinor, a.addedMinor, a.removedMinor, a.unreconciledMinor].map((minor) => potMoney(list, a.pot, minor)),
+          ...[a.fundMinor, a.addedMinor, a.removedMinor, a.unreconciledMinor].map((minor) =>
+            potMoney(list, a.pot, minor),
+          ),
         ])}
       />
       <Adjustments api={api} list={list} />

@@ -52,21 +52,21 @@ export async function drawJackpot(
   const key = await crypto.subtle.importKey("raw", Uint8Array.from(hexToBytes(seed)), hmac, false, ["sign"]);
   const random = new DataView(await crypto.subtle.sign("HMAC", key, Uint8Array.from(message)));
   const [value, roll, { tiers, shardDecides }] = [random.getBigUint64(0), random.getBigUint64(8), decodeTerms(terms)];
-  const maxCostMinor = maxValue / tiers.reduce((sum, { weight }) => sum + weight, 0n);
+  const allWeight = tiers.reduce((sum, { weight }) => sum + weight, 0n);
+  const maxCostMinor = maxValue / allWeight;
   const countedMinor = costMinor < maxCostMinor ? costMinor : maxCostMinor;
+  const cappedWeight = tiers.reduce((sum, { capMinor, weight }) => (capMinor ? sum + weight : sum), 0n);
   let rest = value;
   for (const tier of tiers) {
-    const range = (shardDecides ? maxCostMinor : countedMinor) * tier.weight;
-    if (rest >= range) {
-      rest -= range;
+    const byPot = shardDecides && tier.capMinor > 0n;
+    const share = byPot ? (maxValue - countedMinor * (allWeight - cappedWeight)) / cappedWeight : countedMinor;
+    if (rest >= share * tier.weight) {
+      rest -= share * tier.weight;
       continue;
     }
-    if (!shardDecides || !tier.capMinor) {
-      if (rest < countedMinor * tier.weight) return { value, roll, tier };
-      break;
-    }
+    if (!byPot) return { value, roll, tier };
     const gapMinor = (countedMinor * tier.weight * tier.spanMinor) / (2n * (rest + 1n));
-    if (2n * maxCostMinor * gapMinor < tier.spanMinor * countedMinor) break;
+    if (2n * share * gapMinor < tier.spanMinor * countedMinor) break;
     return { value, roll, tier, dropsAtMinor: gapMinor < tier.spanMinor ? tier.capMinor - gapMinor : tier.seedMinor };
   }
   return { value, roll };
@@ -80,11 +80,13 @@ export async function jackpotCheckOf(
 ): Promise<"none" | "miss" | "hit" | "differs"> {
   const [first] = steps;
   if (!first || "action" in first.bet) return "none";
-  const { jackpot, jackpotTerms, jackpotPotMinor, step, costMinor } = first.played;
+  const { jackpot, jackpotTerms, jackpotPotMinor = 0n, step, costMinor } = first.played;
   const prizes = steps.map(({ played: { jackpot } }) => String([jackpot?.pool, jackpot?.tier, jackpot?.prizeMinor]));
-  if (new Set(prizes).size > 1 || steps.slice(1).some(({ played }) => played.jackpotTerms.length)) return "differs";
-  if (jackpotTerms.length === 0) return jackpot ? "differs" : "none";
+  const drawsAgain = steps.slice(1).some(({ played }) => played.jackpotTerms.length || played.jackpotPotMinor);
+  if (new Set(prizes).size > 1 || drawsAgain) return "differs";
+  if (jackpotTerms.length === 0) return jackpot || jackpotPotMinor ? "differs" : "none";
   const drawn = await drawJackpot(seed, clientSeed, step, costMinor, jackpotTerms).catch(() => undefined);
+  if (jackpotPotMinor && drawn?.dropsAtMinor === undefined) return "differs";
   if (!drawn?.tier) return jackpot || !drawn ? "differs" : "miss";
   const { pool, name, seedMinor, capMinor, growthMinor } = drawn.tier;
   const { dropsAtMinor } = drawn;

@@ -30,18 +30,20 @@ func (r *Roll) SwitchCaps(ctx context.Context, rule uint32) error {
 }
 
 func (r *Roll) switchTo(ctx context.Context, what string, to uint32, inUse func(*edgereelv1.StatusResponse) uint32, request func(Caller, context.Context, uint32) error) error {
+	asked := false // one request is always sent, because it also switches a pool that was set during an earlier one
 	err := r.retry().until(ctx, func() error {
 		all, err := r.ask(ctx)
 		if err != nil {
 			return err
 		}
 		for _, n := range all {
-			if inUse(n.StatusResponse) == to || len(n.GetShards()) == 0 {
+			if asked && inUse(n.StatusResponse) == to || len(n.GetShards()) == 0 {
 				continue
 			}
 			if err := request(n.caller, ctx, to); err != nil {
 				return err
 			}
+			asked = true
 			return fmt.Errorf("%s has not confirmed %s %d yet", n.GetNode(), what, to)
 		}
 		return all.serve()

@@ -41,7 +41,7 @@ export interface JackpotTier {
   readonly seedMinor: bigint;
   readonly oddsMinor: bigint;
   readonly capMinor: bigint;
-  readonly displayName: string;
+  readonly displayName?: string;
 }
 
 export interface JackpotPool {
@@ -68,7 +68,7 @@ export interface Jackpot {
   readonly rtp: string;
   readonly maxCostMinor: bigint;
   readonly pots: JackpotPot[];
-  readonly capRule: number;
+  readonly capRule?: number;
 }
 
 export interface GameRules {
@@ -252,7 +252,7 @@ export interface PlayResponse {
   readonly casinoRound: string;
   readonly jackpot?: JackpotPrize;
   readonly jackpotTerms: Uint8Array;
-  readonly jackpotPotMinor: bigint;
+  readonly jackpotPotMinor?: bigint;
 }
 
 export interface LookUpStepRequest {
@@ -366,7 +366,7 @@ export interface GameAccess {
   readonly pageUrl: string;
   readonly moduleDigest: string;
   readonly cashierUrl: string;
-  readonly revision: string;
+  readonly revision?: string;
 }
 
 export interface RedeemResponse {
