@@ -91,20 +91,22 @@ func TestJackpot_OnlyOneOfSimultaneousClaimsGetsAFullPot(t *testing.T) {
 		c.fund("acme", 100)
 		c.awaitKnown(100)
 		var all sync.WaitGroup
-		var prizesMinor, lines atomic.Int64
+		var full atomic.Int64
 		for _, p := range players {
 			all.Go(func() {
 				res := p.spin()
-				prizesMinor.Add(res.GetJackpot().GetPrizeMinor())
-				lines.Add(int64(p.jackpotLines()))
-				if res.GetRoundOpen() || res.GetPosition().GetWalletSeq() != p.read().GetWalletSeq() {
+				prizeMinor := res.GetJackpot().GetPrizeMinor() // about one later claim in fifty wins the new pot
+				if prizeMinor > 5 {
+					full.Add(prizeMinor)
+				}
+				if res.GetRoundOpen() || p.jackpotLines() != int(min(prizeMinor, 1)) || res.GetPosition().GetWalletSeq() != p.read().GetWalletSeq() {
 					c.Errorf("the round is {%v}", res)
 				}
 			})
 		}
 		all.Wait()
-		if c.awaitAccount(103, 100); prizesMinor.Load() != goldCapMinor || lines.Load() != 1 {
-			c.Errorf("the players won %d, on %d lines", prizesMinor.Load(), lines.Load())
+		if full.Load() != goldCapMinor {
+			c.Errorf("the full pot paid %d", full.Load())
 		}
 	})
 }

@@ -40,7 +40,7 @@ func assemble(want wallet.Ref, entries []*edgereelv1.JournalEntry, epoch uint32)
 	return x, opening, nil
 }
 
-// versionOf tells the ledger version from the fields of a session's opening.
+// versionOf returns the lowest ledger version that writes the fields of a session's opening.
 func versionOf(opening *wallet.Result, algorithm uint32) uint8 {
 	switch {
 	case algorithm == uint32(gamelogic.AlgorithmSeedsAndStep):

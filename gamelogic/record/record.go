@@ -35,7 +35,7 @@ type Round struct {
 	StakeMinor   int64  `json:"stake_minor"`
 	WinMinor     int64  `json:"win_minor"` // total of all steps
 	Closed       bool   `json:"closed"`
-	// LedgerVersion is the shard's ledger version when the session opened. OpenedSeq
+	// LedgerVersion is the shard's ledger version when the session opened, or a lower bound. OpenedSeq
 	// is the journal sequence number of that opening, which holds the client seed.
 	// CommittedSeq is the sequence number of the advance seed commitment, or 0 if
 	// there was none. Records written by v0.1.0 have none of these fields.
