@@ -8,6 +8,8 @@ export CI=true EDGEREEL_TOOLCHAINS=required GOTOOLCHAIN=local GOFLAGS="${GOFLAGS
 # .ci/run runs the race detector on these directories and on these tests of consensus, which
 # are the path of a request and a node's background work. .ci/long covers the rest.
 RACE_DIRECTORIES='client|node/(gateway|leader|router|internal/.*)|transport/(play|raftnet)'
+# These take many minutes under the detector, so .ci/run tests them without it.
+RACE_SLOW='node/internal/(backup/shipper|cluster/rebalance)'
 RACE_CONSENSUS_TESTS='^Test(Pipeline|WalletQueues|Machine|Guard)_'
 
 # A step that this host cannot run prints the reason and returns this status.
