@@ -58,6 +58,9 @@ func lasting(call string, response any) any {
 		if response["state"] == "cancelled" { // such a grant never changes again
 			break
 		}
+		if call == "OperatorService/GetStatement" && response["kind"] == "pay_jackpot" && response["jackpot"] == nil {
+			response["kind"] = "play" // v0.5.0 showed a declined claim as a jackpot
+		}
 		maps.DeleteFunc(response, func(field string, value any) bool {
 			lasting(call, value)
 			return field == "position" || field == "coverage" || field == "details" || slices.Contains(unstable[call], field)

@@ -43,6 +43,9 @@ var adminActor = regexp.MustCompile(`\.(by|issuedBy|actor|person): "admin:demo" 
 // drawAlgorithm matches a corrected result: algorithm 1 let the house influence the draws.
 var drawAlgorithm = regexp.MustCompile(`\.algorithm: 2 in place of 1$`)
 
+// countedCost matches a corrected result: a capped tier limited a round's cost by the odds of a claim.
+var countedCost = regexp.MustCompile(`\.maxCostMinor: "4166" in place of "454"$|first 41\.66 EUR .* in place of .* first 4\.54 EUR `)
+
 // TestReleased_Answers makes the calls of scripts and clients written for earlier
 // releases, and compares the responses with those that each release gave.
 func TestReleased_Answers(t *testing.T) {
@@ -67,6 +70,7 @@ func TestReleased_Answers(t *testing.T) {
 		}
 		found = slices.DeleteFunc(found, adminActor.MatchString)
 		found = slices.DeleteFunc(found, drawAlgorithm.MatchString)
+		found = slices.DeleteFunc(found, countedCost.MatchString)
 		released.Judge(t, slices.DeleteFunc(found, auditEvents.MatchString), corrected[r])
 	})
 }
