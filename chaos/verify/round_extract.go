@@ -40,11 +40,15 @@ func assemble(want wallet.Ref, entries []*edgereelv1.JournalEntry, epoch uint32)
 	return x, opening, nil
 }
 
+// lastOpeningVersion is the newest ledger version that a session's opening can show. A scan reports
+// no later one, so that a round's record does not depend on how it was found.
+const lastOpeningVersion = 8
+
 // versionOf returns the lowest ledger version that writes the fields of a session's opening.
 func versionOf(opening *wallet.Result, algorithm uint32) uint8 {
 	switch {
 	case algorithm == uint32(gamelogic.AlgorithmSeedsAndStep):
-		return 8
+		return lastOpeningVersion
 	case opening.SeedSeq != 0:
 		return 7
 	case opening.Reality.Valid:
@@ -215,7 +219,7 @@ func (x *extract) step(entry *edgereelv1.JournalEntry, req wallet.PlayRequest, b
 		if o := x.sessions[req.Session]; o != nil {
 			x.round.Game, x.round.ClientSeed, x.round.Algorithm, x.round.Commitment = o.Game, o.ClientSeed, o.Algorithm, o.Commitment.String()
 			at := x.openings[req.Session]
-			x.round.LedgerVersion, x.round.OpenedSeq, x.round.CommittedSeq = at.version, at.opened, at.committed
+			x.round.LedgerVersion, x.round.OpenedSeq, x.round.CommittedSeq = min(at.version, lastOpeningVersion), at.opened, at.committed
 			x.round.Seed = hex.EncodeToString(at.seed)
 		}
 	}

@@ -203,7 +203,6 @@ func (c *casino) scanned(ref wallet.Ref) *record.Round {
 			c.t.Fatal(err)
 		}
 	}
-	x.round.LedgerVersion = min(x.round.LedgerVersion, 8) // version 9 opens a session like version 8
 	return &x.round
 }
 
