@@ -35,6 +35,7 @@ const (
 	// These are about jackpots.
 	PaidOnce Invariant = "no part of a pot is paid twice"
 	Funded   Invariant = "every contribution is in its pot"
+	Drops    Invariant = "a capped pot is decided by what it holds"
 	Drawn    Invariant = "a jackpot hit depends only on the seeds and the cost"
 )
 
@@ -51,6 +52,7 @@ var signs = map[Invariant][]string{
 	Casino:   {"casino round "},
 	PaidOnce: {"overlaps win"},
 	Funded:   {"but contributions, adjustments and restores add up to", "after contributions of at least"},
+	Drops:    {"the pot was withheld", "the pot is withheld"},
 	Drawn:    {"but the seeds yield tier", "the jackpot draw differs"},
 	Logs:     {"raft: "},
 	GoesOn:   {"a majority is connected", "although a majority was connected"},

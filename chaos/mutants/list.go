@@ -139,7 +139,7 @@ func All() []Mutant {
 		{"dropped-win", "a new leader takes the wins that it finds as delivered", seamless, wholeBudget, []Invariant{Casino}},
 		{"pot-paid-twice", "a retried claim also gets what has gone into the next pot", interruptedWins(wintrap.Awarded, 0), wholeBudget, []Invariant{PaidOnce}},
 		{"lost-contribution", "a registry leader that took over reads contributions without adding them", interruptedWins(wintrap.Polled, 1), wholeBudget, []Invariant{Funded}},
-		{"withheld-pot", "the registry decides a capped pot as if it had grown half as much", interruptedWins(wintrap.Polled, 0), wholeBudget, []Invariant{Funded}},
+		{"withheld-pot", "the registry decides a capped pot as if it had grown half as much", interruptedWins(wintrap.Polled, 0), wholeBudget, []Invariant{Drops}},
 		{"redrawn-hit", "a new leader draws an uncommitted jackpot hit again from another seed", interruptedWins(wintrap.Drawn, 0), wholeBudget, []Invariant{Drawn}},
 	}
 }
