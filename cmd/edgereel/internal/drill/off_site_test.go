@@ -74,7 +74,8 @@ func TestOffSite_RestoresToTheLastCompletePoint(t *testing.T) {
 		}
 		c = startCluster(t, r.dir)
 		c.Operator = c.client.Operator(brand)
-		if got := c.deposit(l.wallets[anna], "card-5", 100); got.GetRepeat() || got.GetBalanceMinor() != 5400 {
+		// The epoch shows that it was booked again. Repeat would not, because the client may resend it.
+		if got := c.deposit(l.wallets[anna], "card-5", 100); got.GetPosition().GetEpoch() != r.Restored.Epoch || got.GetBalanceMinor() != 5400 {
 			t.Errorf("the casino repeats its last deposit: %v", got)
 		}
 	})
