@@ -330,17 +330,17 @@ func (g *Group) askAll(ctx context.Context, voters []string, kind byte, s leader
 	return testimonies
 }
 
-// campaignAfterExit starts an election immediately if the leader's process has exited
-// (PROTOCOL 25). It polls the other voters and requires that:
-//   - this replica and every responding voter have their own evidence of the exit;
-//   - together they form a majority;
+// campaignAfterExit starts an election immediately, once this replica has evidence that the
+// leader's process has exited (PROTOCOL 25). It polls the other voters and requires that:
+//   - every responding voter has its own evidence of the exit;
+//   - they and this replica form a majority;
 //   - this replica is the best candidate among them (see compareCandidates), with ties
 //     going to the greatest name.
 //
 // Raft still runs the vote, so false evidence can at worst cause an unnecessary
 // election.
 func (g *Group) campaignAfterExit(ctx context.Context, s leaderView, raftInput injector) bool {
-	return g.ended(ctx, s) && g.campaignIfAgreed(ctx, s, raftInput, askEnd, func(t *testimony) bool { return t.gone })
+	return g.campaignIfAgreed(ctx, s, raftInput, askEnd, func(t *testimony) bool { return t.gone })
 }
 
 // campaignAfterSilence starts an election if the leader, which may still be alive, has
@@ -352,12 +352,14 @@ func (g *Group) campaignAfterSilence(ctx context.Context, s leaderView, raftInpu
 	return g.campaignIfAgreed(ctx, s, raftInput, askSilence, func(t *testimony) bool { return t.silent })
 }
 
+// longestHold returns how long a voter may delay its response to a poll about silence.
+func (g *Group) longestHold() time.Duration { return g.heartbeat() / 4 }
+
 // staysSilent waits for the rest of the heartbeat timeout and reports whether the
-// leader stayed silent. It returns false immediately if more than a quarter of the
-// timeout remains.
+// leader stayed silent. It returns false immediately if more than longestHold remains.
 func (g *Group) staysSilent(ctx context.Context, s leaderView) bool {
 	left := g.timeoutFor(s.leader) - time.Since(s.contact)
-	if left > g.heartbeat()/4 {
+	if left > g.longestHold() {
 		return false
 	}
 	return (left <= 0 || wait.For(ctx, left)) && g.viewUnchanged(s)

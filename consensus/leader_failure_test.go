@@ -2,6 +2,7 @@ package consensus
 
 import (
 	"context"
+	"path/filepath"
 	"slices"
 	"testing"
 	"testing/synctest"
@@ -136,6 +137,55 @@ func TestGroup_DeathHint(t *testing.T) {
 				t.Logf("median %s, from %s to %s", middle, gaps[0], gaps[len(gaps)-1])
 				if worst := gaps[len(gaps)-1]; middle > tc.median || worst > tc.worst {
 					t.Errorf("median %s, worst %s, want %s and %s: %v", middle, worst, tc.median, tc.worst, gaps)
+				}
+				c.agree()
+			})
+		})
+	}
+}
+
+// The best candidate is often in the leader's own region. It gives up on the leader sooner than
+// the distant voters do, which must not make it late.
+func TestGroup_FailoverBesideTheLeader(t *testing.T) {
+	tier.CI(t)
+	const rtt = 100 * time.Millisecond
+	timeout := FitHeartbeat(rtt + rtt/4) // the peaks of a busy machine
+	for fault, want := range map[string]time.Duration{"kill": timeout, "freeze": timeout + 2*rtt} {
+		t.Run(fault, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				c := newCluster(t, 252)
+				for _, name := range []string{"b2", "c2"} { // c and c2 win ties, so they take turns
+					c.names = append(c.names, name)
+					c.net.AddHost(name)
+					c.nodes[name] = &simNode{c: c, name: name, dir: filepath.Join(c.dir, name)}
+				}
+				timers := c.apart(rtt / 2)
+				timers.Lease = leastSpreadLease
+				c.allTimers(timers)
+				c.net.SetLink("c", "c2", simnet.Path{Delay: time.Millisecond})
+				c.net.SetLink("b", "b2", simnet.Path{Delay: time.Millisecond})
+				retime := func(name string) { c.nodes[name].group.Retime(Timing{timeout, timeout, timeout}) }
+				c.start()
+				for _, name := range c.names {
+					retime(name)
+				}
+				id := wallet.ID{1, 1}
+				c.wallet(id)
+				inject, mend := c.net.Isolate, c.net.Rejoin
+				if fault == "kill" {
+					inject, mend = c.kill, func(name string) { c.revive(name); retime(name) }
+				}
+				var gaps []time.Duration
+				c.rounds(10, id, func(lost string) {
+					start := time.Now()
+					inject(lost)
+					eventually(t, "an election", time.Minute, func() bool {
+						return slices.ContainsFunc(c.names, func(name string) bool { return name != lost && c.nodes[name].group.isRaftLeader() })
+					})
+					gaps = append(gaps, time.Since(start))
+				}, mend)
+				if median(gaps) > want {
+					t.Errorf("without a leader for %v, want a median of at most %s", gaps, want)
 				}
 				c.agree()
 			})

@@ -139,13 +139,16 @@ func (l *leaderMonitor) look(ctx context.Context) time.Duration {
 // them too. It returns true if s is obsolete, because this replica started an election
 // or the view has changed.
 func (l *leaderMonitor) agree(ctx context.Context, s leaderView, timeout, due time.Duration) bool {
-	g, given := l.group, max(l.group.timeoutFor(s.leader), minHeartbeat+stall)
+	g, given := l.group, max(l.group.pollAfter(s.leader), minHeartbeat+stall)
 	silent := time.Since(s.contact)
 	if silent >= g.maxHealthySilence() && silent < 4*timeout || g.cfg.Witness.Gone(s.leader).After(s.contact) {
 		// Limit the search for evidence of an exit, so that it cannot delay the poll
-		// about silence below.
-		asking, cancel := context.WithTimeout(ctx, max(given-silent, timeout/10))
-		stands := g.campaignAfterExit(asking, s, l.raftInput)
+		// about silence below. The poll about the exit must reach distant voters, however
+		// near the leader is.
+		searching, stop := context.WithTimeout(ctx, max(given-silent, timeout/10))
+		asking, cancel := context.WithTimeout(ctx, max(given-silent, timeout-silent, timeout/10))
+		stands := g.ended(searching, s) && g.campaignAfterExit(asking, s, l.raftInput)
+		stop()
 		cancel()
 		if stands || !g.viewUnchanged(s) {
 			return true

@@ -135,22 +135,40 @@ type roundTripper interface {
 // timeoutFor returns the silence after which this replica agrees that a leader is lost. The
 // heartbeat timeout suits the farthest voter, and a nearer leader is heard from more often.
 func (g *Group) timeoutFor(leader string) time.Duration {
-	timeout := g.heartbeat()
+	return g.timeoutAt(g.roundTrips(leader))
+}
+
+// pollAfter returns the silence after which this replica asks the others whether a leader is
+// lost. One refusal ends a poll, so it waits until the farthest voter could agree. That voter's
+// round trip to the leader is at least the difference of this replica's two.
+func (g *Group) pollAfter(leader string) time.Duration {
+	own, farthest := g.roundTrips(leader)
+	return max(g.timeoutAt(own, farthest), g.timeoutAt(farthest-own, farthest)-g.longestHold())
+}
+
+// roundTrips returns the round trips to a leader and to the farthest voter. They are zero if
+// the first is unknown, or if the timeouts are configured.
+func (g *Group) roundTrips(leader string) (own, farthest time.Duration) {
 	links, ok := g.cfg.Witness.(roundTripper)
 	if !ok || !g.leaderMonitor.adaptive.Load() {
-		return timeout
+		return 0, 0
 	}
-	own, ok := links.RTT(leader)
-	if !ok {
-		return timeout
+	if own, ok = links.RTT(leader); !ok {
+		return 0, 0
 	}
-	farthest := own
+	farthest = own
 	for _, v := range g.Voters() {
 		rtt, _ := links.RTT(v)
 		farthest = max(farthest, rtt)
 	}
+	return own, farthest
+}
+
+// timeoutAt returns the timeout for a leader whose round trip is rtt.
+func (g *Group) timeoutAt(rtt, farthest time.Duration) time.Duration {
+	timeout := g.heartbeat()
 	// Only the distance is subtracted, so the allowance for recent stalls remains.
-	return min(timeout, max(timeout-FitHeartbeat(farthest)+FitHeartbeat(own), FitHeartbeat(own), g.cfg.Timers.Lease))
+	return min(timeout, max(timeout-FitHeartbeat(farthest)+FitHeartbeat(rtt), FitHeartbeat(rtt), g.cfg.Timers.Lease))
 }
 
 // Timing holds the inputs from which a replica derives its heartbeat timeout.

@@ -30,6 +30,8 @@ func (n *simNode) Gone(node string) time.Time {
 	return n.mesh.Gone(node)
 }
 
+func (n *simNode) RTT(node string) (time.Duration, bool) { return n.mesh.RTT(node) }
+
 func (n *simNode) Testify(ctx context.Context, node string, _ uint32, question []byte) ([]byte, error) {
 	return n.rpc.Call(ctx, node, "testify", question)
 }
