@@ -17,8 +17,8 @@ const (
 	// minutes. With a shorter window, timeouts would shrink between load spikes, and
 	// the next spike would cause an election.
 	rttSamples = 300
-	// The first samples reflect the handshake and a busy start. From minRTTSamples on, the
-	// shortest of them counts, and from settledRTTSamples on, all do.
+	// The first settledRTTSamples samples reflect the handshake and a busy start, so only the
+	// shortest of them counts, from minRTTSamples on.
 	minRTTSamples     = 2
 	settledRTTSamples = 10
 	// longestStall limits how far a peak counts beyond the typical round trip. Without the limit,
@@ -26,17 +26,23 @@ const (
 	longestStall = 200 * time.Millisecond
 )
 
+// withSample adds a measurement to a voter's samples.
+func withSample(samples []time.Duration, rtt time.Duration) []time.Duration {
+	samples = append(samples, rtt)
+	if len(samples) <= settledRTTSamples {
+		return slices.Repeat([]time.Duration{slices.Min(samples)}, len(samples))
+	}
+	return samples[max(len(samples)-rttSamples, 0):]
+}
+
 // summarize returns the median and the p99 of a voter's samples, or zeros if there are too few.
 func summarize(samples []time.Duration) (typical, peak time.Duration) {
-	sorted := slices.Sorted(slices.Values(samples))
-	switch {
-	case len(sorted) < minRTTSamples:
+	if len(samples) < minRTTSamples {
 		return 0, 0
-	case len(sorted) < settledRTTSamples:
-		return sorted[0], sorted[0]
 	}
+	sorted := slices.Sorted(slices.Values(samples))
 	// A longer route counts at once, before it has become the median.
-	typical = max(sorted[len(sorted)/2], slices.Min(samples[len(samples)-settledRTTSamples:]))
+	typical = max(sorted[len(sorted)/2], slices.Min(samples[max(len(samples)-settledRTTSamples, 0):]))
 	return typical, min(sorted[len(sorted)*99/100], typical+longestStall)
 }
 

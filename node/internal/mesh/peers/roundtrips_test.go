@@ -19,11 +19,17 @@ func TestRoundTrips_Summarize(t *testing.T) {
 	}{
 		"only the handshake": {many(1, 90*ms), 0, 0},
 		"a busy start":       {[]time.Duration{90 * ms, 2 * ms, 60 * ms}, 2 * ms, 2 * ms},
+		"after a busy start": {append(many(5, 90*ms), many(15, 2*ms)...), 2 * ms, 2 * ms},
+		"an old spike":       {slices.Concat(many(20, 5*ms), many(20, 120*ms), many(rttSamples, 5*ms)), 5 * ms, 5 * ms},
 		"a load spike":       {append(many(20, 5*ms), 120*ms), 5 * ms, 120 * ms},
 		"a frozen machine":   {append(many(20, 5*ms), 3*time.Second), 5 * ms, 205 * ms},
 		"a longer route":     {append(many(290, 5*ms), many(10, 380*ms)...), 380 * ms, 380 * ms},
 	} {
-		if typical, peak := summarize(tc.samples); typical != tc.typical || peak != tc.peak {
+		var samples []time.Duration
+		for _, rtt := range tc.samples {
+			samples = withSample(samples, rtt)
+		}
+		if typical, peak := summarize(samples); typical != tc.typical || peak != tc.peak {
 			t.Errorf("%s: got %s and %s, want %s and %s", name, typical, peak, tc.typical, tc.peak)
 		}
 	}

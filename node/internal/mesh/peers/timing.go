@@ -114,10 +114,7 @@ func (t *Timing) sample() {
 			continue
 		}
 		t.mu.Lock()
-		t.samples[v] = append(t.samples[v], rtt)
-		if over := len(t.samples[v]) - rttSamples; over > 0 {
-			t.samples[v] = t.samples[v][over:]
-		}
+		t.samples[v] = withSample(t.samples[v], rtt)
 		t.mu.Unlock()
 	}
 }
