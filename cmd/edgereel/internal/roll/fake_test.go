@@ -17,6 +17,7 @@ type fakeCluster struct {
 
 	nodes     map[string]*fakeNode
 	restarted []string
+	switches  int
 	// onRestart is called when a node has its new program.
 	onRestart func(n *fakeNode)
 	// script has what happens later; the first question after its time brings it about.
@@ -122,4 +123,7 @@ func (n *fakeNode) Hold(_ context.Context, held bool) ([]uint32, error) {
 
 func (n *fakeNode) SwitchDraws(context.Context, uint32) error { return n.answers() }
 
-func (n *fakeNode) SwitchCaps(context.Context, uint32) error { return n.answers() }
+func (n *fakeNode) SwitchCaps(context.Context, uint32) error {
+	n.cluster.switches++
+	return n.answers()
+}
