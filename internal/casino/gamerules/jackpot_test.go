@@ -51,6 +51,7 @@ func TestLocale_MoneyIsExact(t *testing.T) {
 		want     string
 	}{
 		{"pt-BR", amount{1_000_000, "BRL", 2}, "10.000,00 BRL"},
+		{"no", amount{1_250, "NOK", 2}, "12,50 NOK"},
 		{"ja", amount{1_000_000, "JPY", 0}, "1,000,000 JPY"},
 		{"hi", amount{1_000_000_005, "INR", 2}, "1,00,00,000.05 INR"},
 		{"fa", amount{1_250, "KWD", 3}, "۱٫۲۵۰ KWD"},

@@ -6,9 +6,10 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"golang.org/x/text/language"
 	"golang.org/x/text/message"
 	"golang.org/x/text/number"
+
+	"github.com/edgereel/edgereel/internal/casino/languages"
 )
 
 const percentDecimals = 4
@@ -22,7 +23,7 @@ func Percent(fraction *big.Rat) string {
 // locale formats numbers with the digits and separators of a language.
 type locale struct{ printer *message.Printer }
 
-func localeOf(tag string) locale { return locale{message.NewPrinter(language.Make(tag))} }
+func localeOf(tag string) locale { return locale{message.NewPrinter(languages.Locale(tag))} }
 
 func (l locale) percent(fraction *big.Rat) string {
 	value, _ := fraction.Float64()

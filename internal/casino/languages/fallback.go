@@ -30,7 +30,8 @@ type Supplied map[string][]byte
 type Chain []*File
 
 // For returns the chain of the first given language that has a file. A language such as pt-BR uses
-// pt-BR and then pt. If it has neither, it uses another regional file in the same script.
+// pt-BR and then pt. If it has neither, it uses another regional file in the same script. Files in
+// the player's script come first, so zh-TW uses zh-Hant before zh.
 func (s Supplied) For(wanted ...string) (chain Chain, err error) {
 	builtIn := map[string]*File{english().Language: english(), indonesian().Language: indonesian()}
 	known := slices.Concat(slices.Sorted(maps.Keys(s)), slices.Sorted(maps.Keys(builtIn)))
@@ -63,26 +64,35 @@ func closest(written string, known []string) (tags []string) {
 	if err != nil || wanted.IsRoot() {
 		return nil
 	}
-	for parts := strings.Split(wanted.String(), "-"); len(parts) > 0; parts = parts[:len(parts)-1] {
-		if tag := strings.Join(parts, "-"); slices.Contains(known, tag) {
+	base, _ := wanted.Base()
+	script, _ := wanted.Script()
+	_, _, region := wanted.Raw()
+	general, inScript, inRegion := base.String(), "-"+script.String(), "-"+region.String()
+	sameScript := func(tag string) bool { return writtenForm(tag) == writtenForm(written) }
+	for _, tag := range []string{general + inScript + inRegion, general + inRegion, general + inScript, general} {
+		if slices.Contains(known, tag) && sameScript(tag) {
 			tags = append(tags, tag)
 		}
 	}
-	if len(tags) > 0 {
-		return tags
-	}
-	for _, tag := range known {
-		if writtenForm(language.Make(tag)) == writtenForm(wanted) {
-			return []string{tag}
+	if len(tags) == 0 {
+		if i := slices.IndexFunc(known, sameScript); i >= 0 {
+			tags = append(tags, known[i])
 		}
 	}
-	return nil
+	if slices.Contains(known, general) && !sameScript(general) {
+		tags = append(tags, general)
+	}
+	return tags
 }
 
+// Locale returns the tag under which x/text keeps a language's data. For Norwegian (no), that is nb.
+func Locale(tag string) language.Tag { return (language.Default | language.CLDR).Make(tag) }
+
 // writtenForm returns a tag's language and its likely script, such as zh-Hant for zh-TW.
-func writtenForm(tag language.Tag) string {
-	base, _ := tag.Base()
-	script, _ := tag.Script()
+func writtenForm(tag string) string {
+	locale := Locale(tag)
+	base, _ := locale.Base()
+	script, _ := locale.Script()
 	return base.String() + "-" + script.String()
 }
 

@@ -53,6 +53,32 @@ func TestFor_Order(t *testing.T) {
 	}
 }
 
+func TestFor_PrefersThePlayersScript(t *testing.T) {
+	for _, test := range []struct{ files, wanted, want string }{
+		{"zh zh-Hant", "zh-TW", "zh-Hant zh en"},
+		{"zh zh-Hant", "zh-CN", "zh en"},
+		{"zh zh-TW", "zh-Hant", "zh-TW zh en"},
+		{"zh zh-TW", "zh-HK", "zh-TW zh en"},
+		{"zh-Hant zh-HK", "zh-HK", "zh-HK zh-Hant en"},
+		{"zh-HK zh-TW", "zh-Hant-TW", "zh-TW en"},
+		{"zh-TW", "zh-Hans-TW", "en"},
+		{"sr", "sr-Latn", "sr en"},
+		{"no", "nb-NO", "no en"},
+		{"nb", "no", "nb en"},
+	} {
+		var texts, got []string
+		for tag := range strings.FieldsSeq(test.files) {
+			texts = append(texts, `{"language":"`+tag+`","page":{"spin":"x"}}`)
+		}
+		for _, f := range chainOf(t, supply(t, texts...), test.wanted) {
+			got = append(got, f.Language)
+		}
+		if strings.Join(got, " ") != test.want {
+			t.Errorf("%+v: got %v", test, got)
+		}
+	}
+}
+
 func TestChain_EachTextFallsBack(t *testing.T) {
 	chain := chainOf(t, supply(t,
 		`{"language":"pt-BR","page":{"spin":"Girar"}}`,
