@@ -9,6 +9,8 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"golang.org/x/text/feature/plural"
 )
 
 const (
@@ -22,6 +24,7 @@ const (
 var (
 	placeholderPattern = regexp.MustCompile(`\{\w+\}`)
 	pluralForms        = []string{"zero", "one", "two", "few", "many", otherForm}
+	pluralNames        = map[plural.Form]string{plural.Zero: "zero", plural.One: "one", plural.Two: "two", plural.Few: "few", plural.Many: "many"}
 )
 
 // Parse reads and checks a file. It leaves out empty texts, which translation tools write for
@@ -79,7 +82,7 @@ func (c *checker) addSection(name string, value any) {
 		original := originals[key]
 		if original == nil {
 			c.unknown = append(c.unknown, fmt.Sprintf("%.40q", name+"."+key))
-		} else if text, err := checkText(members[key], original[otherForm]); err != nil {
+		} else if text, err := checkText(c.file.Language, members[key], original[otherForm]); err != nil {
 			c.faults = append(c.faults, fmt.Sprintf("%s.%s %s", name, key, err))
 		} else if len(text) > 0 {
 			c.file.sections()[name][key] = text
@@ -91,7 +94,7 @@ func (c *checker) addSection(name string, value any) {
 }
 
 // checkText returns the forms of a text that are not empty.
-func checkText(value any, original string) (Text, error) {
+func checkText(tag string, value any, original string) (Text, error) {
 	forms, isPlural := value.(map[string]any)
 	if !isPlural {
 		forms = map[string]any{otherForm: value}
@@ -112,6 +115,11 @@ func checkText(value any, original string) (Text, error) {
 		if err := checkForm(form, original, name != otherForm); err != nil {
 			return nil, err
 		}
+		if name != otherForm && !strings.Contains(form, countPlaceholder) {
+			if counts := countsOf(tag, name); len(counts) > 1 {
+				return nil, fmt.Errorf("needs {count} in the plural form %q, which is used for %d and %d", name, counts[0], counts[1])
+			}
+		}
 		text[name] = form
 	}
 	if len(text) > 0 && text[otherForm] == "" {
@@ -120,8 +128,25 @@ func checkText(value any, original string) (Text, error) {
 	return text, nil
 }
 
-// checkForm also rejects bidirectional overrides, which could reverse the digits of an amount.
-// A form such as "one" may spell its number out.
+// HasControl reports whether a text for players has a line break or another control character. That
+// includes the bidirectional overrides, which could reverse the digits of an amount.
+func HasControl(text string) bool {
+	return strings.ContainsFunc(text, unicode.IsControl) || strings.ContainsAny(text, "\u2028\u2029\u202d\u202e")
+}
+
+// countsOf returns the positive counts that select a plural form. The rules repeat after 100.
+func countsOf(tag, form string) (counts []int) {
+	const highest = 200
+	locale := Locale(tag)
+	for n := 1; n <= highest; n++ {
+		if pluralNames[plural.Cardinal.MatchPlural(locale, n, 0, 0, 0, 0)] == form {
+			counts = append(counts, n)
+		}
+	}
+	return counts
+}
+
+// checkForm lets a form such as "one" spell its number out.
 func checkForm(form, original string, countIsOptional bool) error {
 	got, want := placeholders(form), placeholders(original)
 	if countIsOptional && !slices.Contains(got, countPlaceholder) {
@@ -130,7 +155,7 @@ func checkForm(form, original string, countIsOptional bool) error {
 	switch {
 	case utf8.RuneCountInString(form) > maxCharacters:
 		return fmt.Errorf("is longer than %d characters", maxCharacters)
-	case strings.ContainsFunc(form, unicode.IsControl) || strings.ContainsAny(form, "\u202d\u202e"):
+	case HasControl(form):
 		return errors.New("has a line break or another control character")
 	case strings.ContainsRune(form, utf8.RuneError):
 		return errors.New("has a character that was lost in a conversion: save the original as UTF-8")

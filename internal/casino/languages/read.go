@@ -43,7 +43,7 @@ func readObject(r io.Reader) (members map[string]any, err error) {
 	}
 	err = json.Unmarshal(text, &members)
 	if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {
-		return nil, fmt.Errorf("line %d is not valid JSON: %w", 1+bytes.Count(text[:syntax.Offset], []byte("\n")), syntax)
+		return nil, fmt.Errorf("line %d is not valid JSON: %w", lineAt(text, syntax.Offset), syntax)
 	}
 	switch {
 	case err != nil || members == nil:
@@ -51,5 +51,33 @@ func readObject(r io.Reader) (members map[string]any, err error) {
 	case len(encode(members, "")) > MaxBytes:
 		return nil, errTooLarge
 	}
-	return members, nil
+	return members, checkKeys(json.NewDecoder(bytes.NewReader(text)), text)
 }
+
+// checkKeys reads one value of valid JSON, and refuses an object that repeats a key. Unmarshal would
+// keep only the last value, and so drop a text or a whole section.
+func checkKeys(d *json.Decoder, text []byte) error {
+	start, err := d.Token()
+	if _, isNested := start.(json.Delim); !isNested {
+		return err
+	}
+	for seen := map[json.Token]bool{}; d.More(); {
+		if start == json.Delim('{') {
+			key, err := d.Token()
+			if err != nil {
+				return err
+			}
+			if seen[key] {
+				return fmt.Errorf("line %d repeats the key %.40q: keep only one", lineAt(text, d.InputOffset()), key)
+			}
+			seen[key] = true
+		}
+		if err := checkKeys(d, text); err != nil {
+			return err
+		}
+	}
+	_, err = d.Token()
+	return err
+}
+
+func lineAt(text []byte, offset int64) int { return 1 + bytes.Count(text[:offset], []byte("\n")) }
