@@ -8,6 +8,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/internal/casino/jackpot"
+	"github.com/edgereel/edgereel/internal/casino/languages"
 	"github.com/edgereel/edgereel/internal/casino/moneytext"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -43,6 +44,9 @@ func (s *Store) setJackpots(current, next *wallet.Operator, req *edgereelv1.SetB
 			}
 		}
 		for _, tier := range pool.Tiers {
+			if languages.HasControl(pool.DisplayName(tier.Name)) {
+				return fmt.Errorf("the display_name of jackpot %s/%s has a line break or another control character", pool.ID, tier.Name)
+			}
 			if err := s.checkTerms(current, potOf(next, &pool, tier), tier); err != nil {
 				return err
 			}

@@ -21,6 +21,8 @@ func TestJackpots_OnePersonCannotChangeAPot(t *testing.T) {
 		{"odds_minor", "cap_minor", "gold/mini cannot change"},
 		{"44", "45", "gold/grand cannot change"},
 		{"6666", "6665", "gold/grand cannot change"},
+		{`"mini"`, `"mini","display_name":"Mini\u202e"`, "display_name of jackpot gold/mini has a line break or another control character"},
+		{`"grand"`, `"grand","display_name":"Grand\n"`, "display_name of jackpot gold/grand has a line break"},
 		{"lines", "line", "not a released game"},
 		{"EUR", "eur", "ISO 4217"},
 		{"3333", "0", "either odds_minor or cap_minor"},
