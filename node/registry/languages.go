@@ -21,7 +21,8 @@ const (
 )
 
 // PutLanguage adds, replaces or removes one of an operator's language files. The node has checked
-// the file, and the registry does not read it.
+// the file, and the registry does not read it. An operation that would change nothing is refused
+// with [CodeStale], so that a retry stays out of the audit log.
 type PutLanguage struct {
 	Operator string `json:"operator"`
 	Tag      string `json:"tag"`
@@ -69,6 +70,9 @@ func (e *editing) putLanguage(op *PutLanguage) *Refusal {
 	}
 	if (len(op.Packed) == 0) != op.Digest.IsZero() {
 		return invalid("a language file needs both its content and its digest")
+	}
+	if e.HasLanguage(op) {
+		return refuse(CodeStale, "Nothing needs to be done.", "the operation would not change the language %s", op.Tag)
 	}
 	e.languages = e.languages.with(op)
 	if len(op.Packed) == 0 {

@@ -26,6 +26,7 @@ func TestLanguages_StoreReplaceAndRemove(t *testing.T) {
 	d.must(t, "ann", putLanguage("acme", "pt", 1, 1))
 	d.must(t, "ann", putLanguage("rival", "pt", 1, 1))
 	before := d.state
+	d.refused(t, "ann", putLanguage("acme", "pt", 1, 1), registry.CodeStale)
 	d.must(t, "ann", putLanguage("acme", "pt", 2, 1))
 	for rules, want := range map[uint32]string{5: "map[] map[]", 6: "map[pt:[2]] map[pt:[1]]"} {
 		sent, err := registry.ForLearner(d.state, rules)

@@ -56,16 +56,18 @@ func (s *Store) CommitLanguage(ctx context.Context, c Change) (*edgereelv1.SetBr
 		return nil, invalid(err)
 	}
 	all := s.List(ctx)
+	if !s.Registry.State().KeepsLanguages() { // also at a node that has restarted, and knows no operator yet
+		return nil, api.Refuse("not_activated", "language files need ledger version 9")
+	}
 	i := slices.IndexFunc(all, func(o *wallet.Operator) bool { return o.Operator == c.Operator })
 	if i < 0 {
 		return nil, Unknown(c.Operator)
 	}
-	if !s.Registry.State().HasLanguage(op) {
-		err = s.submitLanguage(ctx, c, op)
-	} else if len(op.Packed) == 0 {
+	err = s.submitLanguage(ctx, c, op)
+	switch unchanged := api.DetailOf(err).GetCode() == string(registry.CodeStale); {
+	case unchanged && len(op.Packed) == 0:
 		warnings = append(warnings, fmt.Sprintf("operator %s has no file for %s", c.Operator, op.Tag))
-	}
-	if err != nil {
+	case !unchanged && err != nil:
 		return nil, err
 	}
 	return &edgereelv1.SetBrandResponse{Brand: s.Message(all[i]), Warnings: append(warnings, s.untranslated(op)...)}, nil
@@ -90,9 +92,11 @@ func languageOp(c Change) (op *registry.PutLanguage, warnings []string, err erro
 	return op, warnings, nil
 }
 
+// submitLanguage lets the registry decide whether the operation changes anything, because this
+// node's replica may lag.
 func (s *Store) submitLanguage(ctx context.Context, c Change, op *registry.PutLanguage) error {
-	if !s.Registry.State().KeepsLanguages() {
-		return api.Refuse("not_activated", "language files need ledger version 9")
+	if s.Registry.State().HasLanguage(op) {
+		c.ByAdmin = true // a retry needs no quota
 	}
 	ctx, cancel := context.WithTimeout(ctx, commitTimeout)
 	defer cancel()
