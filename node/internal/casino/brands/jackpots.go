@@ -43,7 +43,7 @@ func (s *Store) setJackpots(current, next *wallet.Operator, req *edgereelv1.SetB
 			}
 		}
 		for _, tier := range pool.Tiers {
-			if err := s.checkTerms(current, potOf(next, &pool, tier), tier); err != nil {
+			if err := checkTerms(s.Registry.State().Jackpots(), current, potOf(next, &pool, tier), tier); err != nil {
 				return err
 			}
 		}
@@ -52,18 +52,20 @@ func (s *Store) setJackpots(current, next *wallet.Operator, req *edgereelv1.SetB
 }
 
 // checkTerms keeps one person from changing a pot's amount, or from making it easy to win. The
-// terms of an ended pot are not stored, so it cannot return while it has money.
-func (s *Store) checkTerms(current *wallet.Operator, pot wallet.PotID, tier wallet.JackpotTier) error {
+// terms of an ended pot are not stored, so it cannot return while it has money. A pot's lead counts
+// like money towards a capped tier's chance, so it may be at most a hundredth of that tier's span.
+func checkTerms(book jackpot.Book, current *wallet.Operator, pot wallet.PotID, tier wallet.JackpotTier) error {
 	old, exists := tierOf(current, pot)
 	if old.CapMinor == 0 { // with a cap, the rate also sets the odds
 		old.RatePPM = tier.RatePPM
 	}
-	book := s.Registry.State().Jackpots()
 	switch fundMinor := book.Pot(pot).FundMinor(); {
 	case exists && old != tier:
 		return fmt.Errorf("jackpot %s/%s cannot change its seed, odds or cap, or its rate if it has a cap: use a new pool id or tier name, and %s", pot.Pool, pot.Tier, moveHint)
 	case !exists && fundMinor > 0:
 		return fmt.Errorf("jackpot %s/%s has ended with %s in its pot: use a new pool id or tier name, and %s", pot.Pool, pot.Tier, money(current, fundMinor, pot.Currency), moveHint)
+	case !exists && tier.CapMinor != 0 && book.Pot(pot).LeadMinor > tier.CapStepMinor():
+		return fmt.Errorf("jackpot %s/%s has ended, and its earlier rounds would make a tier with this cap easier to win than its odds say: use a new pool id or tier name", pot.Pool, pot.Tier)
 	case !exists && !hasRoom(book, pot):
 		return fmt.Errorf("jackpot %s/%s would exceed the operator's limit of %d pots: reuse the pool id and tier name of an empty pot that has ended", pot.Pool, pot.Tier, maxPots)
 	}

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/edgereel/edgereel/internal/casino/jackpot"
+	"github.com/edgereel/edgereel/wallet"
 )
 
 func TestJackpots_OnePersonCannotChangeAPot(t *testing.T) {
@@ -46,6 +47,35 @@ func TestJackpots_OnePersonCannotChangeAPot(t *testing.T) {
 		if current, err = change(t, current, step.fields); err != nil || len(current.Jackpots()) != step.pools || current.JackpotsHeld("prod") != step.held {
 			t.Fatalf("%+v led to %+v: %v", step, current.Jackpots(), err)
 		}
+	}
+}
+
+func TestCheckTerms_AnEndedPotPassesNoChanceToANewTier(t *testing.T) {
+	id := jackpot.PotID{Operator: "acme", Pool: "gold", Currency: "EUR", Tier: "minor"}
+	old := jackpot.Tier{Name: id.Tier, RatePPM: 20_000, SeedMinor: 1, CapMinor: 2001}
+	// The first round contributes 400 and wins them, although its decision counted only the seed.
+	book, _, err := jackpot.Book{Cluster: "prod"}.Award(wallet.JackpotReport{
+		Cluster: "prod", Shard: 1, Counters: []wallet.PotCounter{{Pot: id, Contributed: wallet.PotAmount{Minor: 400}}},
+		Claims: []wallet.JackpotClaim{{ID: wallet.ClaimID{Seq: 1}, Pot: id, Tier: old, Capped: wallet.CappedClaim{DropsAtMinor: 1, PotMinor: 1}}},
+	})
+	if err != nil || book.Pot(id).FundMinor() != 0 {
+		t.Fatalf("the pot is %+v: %v", book.Pot(id), err)
+	}
+	for tier, allowed := range map[jackpot.Tier]bool{
+		{Name: id.Tier, RatePPM: 100, SeedMinor: 10_000, CapMinor: 10_100}:   false,
+		{Name: id.Tier, RatePPM: 100, SeedMinor: 10_000, CapMinor: 49_999}:   false,
+		{Name: id.Tier, RatePPM: 100, SeedMinor: 10_000, CapMinor: 50_000}:   true,
+		{Name: id.Tier, RatePPM: 100, SeedMinor: 10_000, OddsMinor: 500_000}: true,
+	} {
+		if err := checkTerms(book, nil, id, tier); (err == nil) != allowed {
+			t.Errorf("%+v returned %v", tier, err)
+		}
+	}
+	running := &wallet.Operator{Operator: id.Operator, Settings: &wallet.OperatorSettings{
+		Jackpots: []jackpot.Pool{{ID: id.Pool, Currency: id.Currency, Tiers: []jackpot.Tier{old}}},
+	}}
+	if err := checkTerms(book, running, id, old); err != nil {
+		t.Errorf("a tier that has not ended was refused: %v", err)
 	}
 }
 

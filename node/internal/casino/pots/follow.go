@@ -47,7 +47,7 @@ func (s *Service) ServePots(body []byte, toVoter bool) ([]byte, error) {
 	default:
 		reply.Pots.Seq, reply.Pots.Book.Cluster = pots.Seq, pots.Book.Cluster
 		for _, pot := range pots.Book.Pots {
-			reply.Pots.Book.Pots = append(reply.Pots.Book.Pots, jackpot.Pot{ID: pot.ID, Total: pot.Total, PaidMinor: pot.PaidMinor, Wins: pot.Wins})
+			reply.Pots.Book.Pots = append(reply.Pots.Book.Pots, jackpot.Pot{ID: pot.ID, Total: pot.Total, PaidMinor: pot.PaidMinor, Wins: pot.Wins, LeadMinor: pot.LeadMinor})
 		}
 	}
 	return json.Marshal(reply)
