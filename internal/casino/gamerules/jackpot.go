@@ -76,7 +76,11 @@ func terms(file *languages.File, local locale, pool *wallet.JackpotPool, currenc
 		add(texts["tier"].Fill(values{"tier": pool.DisplayName(tier.Name), "seed": money(tier.SeedMinor), "rate": rate}), []any{" "}, odds)
 	}
 	add(texts["chance"].Fill(values{"cost": money(pool.MaxCostMinor())}))
-	add(texts["winners"].Fill(nil))
+	if winners := texts["winners"].Fill(nil); pool.HasCap() {
+		add(winners, []any{" "}, texts["winners_capped"].Fill(nil))
+	} else {
+		add(winners)
+	}
 	add(texts["paused"].Fill(nil))
 	return s
 }

@@ -27,7 +27,7 @@ func TestWithJackpot(t *testing.T) {
 		{"", "ID-id", []string{`{"language":"id"`, "menambah 1% ", "10,00 EUR", "0,25%"}},
 		{rulesIn("de"), "en", []string{
 			`{"language":"de","lines":[[1]]`, "Studio", `"language":"en"`, "adds 1% ", "mini pot starts at 10.00 EUR", "grows by 0.5% ", "divided by 5,000.00 EUR",
-			"every 1,000,000.00 EUR", "limit of 5,500.00 EUR", "first 4,000.00 EUR", "same time",
+			"every 1,000,000.00 EUR", "limit of 5,500.00 EUR", "first 4,000.00 EUR", "same time", "since. A pot with a limit is an exception",
 			`"A round wins it with a chance of its cost divided by ",{"minor":"500000","currency":"EUR","exponent":2}`,
 		}},
 		{rulesIn("de"), "de", []string{"adds 1\u00a0% ", "divided by 5.000,00 EUR"}},
