@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -188,6 +189,24 @@ func TestJackpot_AWinnerWaitsOnlyForTheRegistrysElection(t *testing.T) {
 		elected := time.Now()
 		if after := (<-paid).Sub(elected); after > 300*time.Millisecond {
 			c.Errorf("the prize came %s of virtual time after the election", after)
+		}
+	})
+}
+
+// The registry counts contributions only every few seconds.
+func TestJackpot_APotThatHasJustEndedGetsNoNewTerms(t *testing.T) {
+	withPots(t, registryApart, func(c *potCluster) {
+		p := c.newPlayer("acme", "us-east", tableGame)
+		for via := range c.nodes {
+			c.via = via
+			ending, easy := pools.Rare(fmt.Sprint("pool-", via), tableGame), cappedGold()
+			easy.Id = ending.GetId()
+			c.setPools("acme", ending)
+			p.spin()
+			c.setPools("acme")
+			if _, err := c.brands(c.operator("acme")).SetBrand(c.Context(), pools.Set(easy)); err == nil || !strings.Contains(err.Error(), "has ended with") {
+				c.Errorf("node %d answers the new terms with %v", via, err)
+			}
 		}
 	})
 }

@@ -70,13 +70,15 @@ var meshMethods = map[string]func(*Node, meshCall) ([]byte, error){
 	registry.MethodState:   func(n *Node, c meshCall) ([]byte, error) { return n.registry.ServeState(c.body) },
 	catalog.MethodTallies:  func(n *Node, c meshCall) ([]byte, error) { return n.tallies.Serve(c.body) },
 	pots.MethodReports:     func(n *Node, _ meshCall) ([]byte, error) { return n.pots.ServeReports() },
-	pots.MethodPots:        func(n *Node, c meshCall) ([]byte, error) { return n.pots.ServePots(c.body, n.policy.Trusts(c.peer)) },
-	checks.Method:          func(n *Node, c meshCall) ([]byte, error) { return n.checks.Load().Serve(c.body) },
-	rebalance.Method:       func(n *Node, c meshCall) ([]byte, error) { return n.rebalance.Serve(c.ctx, c.body) },
-	history.Method:         func(n *Node, c meshCall) ([]byte, error) { return n.history.Serve(c.ctx, c.body) },
-	digests.Method:         func(n *Node, c meshCall) ([]byte, error) { return nil, n.digestLog.Serve(c.ctx, c.peer, c.body) },
-	regionmap.Method:       func(n *Node, _ meshCall) ([]byte, error) { return []byte(n.cfg.Self().Browser), nil },
-	peers.MethodSegment:    func(n *Node, c meshCall) ([]byte, error) { return peers.ServeSegment(n.replicas, c.body) },
+	pots.MethodPots: func(n *Node, c meshCall) ([]byte, error) {
+		return n.pots.ServeCounted(c.ctx, c.body, n.policy.Trusts(c.peer))
+	},
+	checks.Method:       func(n *Node, c meshCall) ([]byte, error) { return n.checks.Load().Serve(c.body) },
+	rebalance.Method:    func(n *Node, c meshCall) ([]byte, error) { return n.rebalance.Serve(c.ctx, c.body) },
+	history.Method:      func(n *Node, c meshCall) ([]byte, error) { return n.history.Serve(c.ctx, c.body) },
+	digests.Method:      func(n *Node, c meshCall) ([]byte, error) { return nil, n.digestLog.Serve(c.ctx, c.peer, c.body) },
+	regionmap.Method:    func(n *Node, _ meshCall) ([]byte, error) { return []byte(n.cfg.Self().Browser), nil },
+	peers.MethodSegment: func(n *Node, c meshCall) ([]byte, error) { return peers.ServeSegment(n.replicas, c.body) },
 	peers.MethodSegmentIndex: func(n *Node, c meshCall) ([]byte, error) {
 		return peers.ServeSegmentIndex(n.replicas, c.body)
 	},

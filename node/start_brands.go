@@ -20,6 +20,7 @@ func (n *Node) startBrands() *brands.Store {
 	store := &brands.Store{
 		Cluster: n.cfg.Cluster, IsCopy: n.isCopy, Node: n.cfg.Node, Registry: n.registry, InShards: n.profilesInShards, Configured: n.cfg.Operators, Now: n.clock.Now,
 		MaxStakeMinor: n.cfg.Limits.MaxStakeMinor, Stakes: catalog.StakeLimits(n.cfg.Limits), LedgerVersion: n.lowestActiveVersion, Returns: n.bestReturns(),
+		RecountPots: n.pots.Recount,
 	}
 	reconciler := settingsync.Reconciler{Node: n.cfg.Node, Registry: n.registry.Changed, ByToken: n.approvals().ByToken, Overtake: store.Overtake, Log: n.log}
 	n.forEachReplica("shard settings", func(ctx context.Context, r *replica.Replica) { reconciler.Run(ctx, r.Group) })

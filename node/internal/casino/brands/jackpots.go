@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/internal/casino/jackpot"
@@ -44,8 +45,11 @@ func (s *Store) setJackpots(current, next *wallet.Operator, req *edgereelv1.SetB
 			}
 		}
 		for _, tier := range pool.Tiers {
-			if languages.HasControl(pool.DisplayName(tier.Name)) {
+			switch name := pool.DisplayName(tier.Name); {
+			case languages.HasControl(name):
 				return fmt.Errorf("the display_name of jackpot %s/%s has a line break or another control character", pool.ID, tier.Name)
+			case strings.TrimSpace(name) == "":
+				return fmt.Errorf("the display_name of jackpot %s/%s is blank: write a name, or leave it out", pool.ID, tier.Name)
 			}
 			if err := checkTerms(s.Registry.State().Jackpots(), current, potOf(next, &pool, tier), tier); err != nil {
 				return err
@@ -53,6 +57,23 @@ func (s *Store) setJackpots(current, next *wallet.Operator, req *edgereelv1.SetB
 		}
 	}
 	return nil
+}
+
+// recountForNewTiers precedes [checkTerms]. A new tier may have the name of one that has just ended,
+// whose pot looks empty until its last contributions are counted.
+func (s *Store) recountForNewTiers(ctx context.Context, c Change) {
+	current := s.Registered(c.Operator)
+	if s.RecountPots == nil || current == nil || current.Settings.JackpotCluster == "" {
+		return
+	}
+	for _, pool := range jackpot.PoolsFrom(c.Request.GetJackpots().GetPools()) {
+		for _, tier := range pool.Tiers {
+			if _, exists := tierOf(current, potOf(current, &pool, tier)); !exists {
+				s.RecountPots(ctx)
+				return
+			}
+		}
+	}
 }
 
 // checkTerms keeps one person from changing a pot's amount, or from making it easy to win. The

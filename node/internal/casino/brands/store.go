@@ -52,6 +52,8 @@ type Store struct {
 	IsCopy func() bool
 	// Returns is needed only for operators with jackpots.
 	Returns Returns
+	// RecountPots adds the shards' latest contributions to the registry's pots. It may be nil.
+	RecountPots func(context.Context)
 
 	quota quota
 }
@@ -130,6 +132,7 @@ func (s *Store) Commit(ctx context.Context, c Change) (_ Committed, err error) {
 			return Committed{}, err
 		}
 	}
+	s.recountForNewTiers(ctx, c)
 	ctx, cancel := context.WithTimeout(ctx, commitTimeout)
 	defer cancel()
 	for {

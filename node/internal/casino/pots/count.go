@@ -122,7 +122,7 @@ func (s *Service) Reading(shard uint32, pot wallet.PotID) wallet.PotReading {
 
 // open opens the book for this cluster, unless the registry's leader has done so.
 func (s *Service) open(ctx context.Context) error {
-	if s.follow(ctx); s.isOpen() {
+	if s.follow(ctx, false); s.isOpen() {
 		return nil
 	}
 	return s.count(ctx)

@@ -22,6 +22,8 @@ const applyPoll = 20 * time.Millisecond
 type potsRequest struct {
 	// AfterSeq is the Seq of the pots that the caller has.
 	AfterSeq uint64 `json:"after_seq"`
+	// Recount asks the registry's leader to count the shards' contributions first.
+	Recount bool `json:"recount,omitzero"`
 }
 
 type potsReply struct {
@@ -32,7 +34,24 @@ type potsReply struct {
 	Pots registry.Pots `json:"pots,omitzero"`
 }
 
-// ServePots handles a [MethodPots] call. An edge gets neither winners nor adjustments.
+// ServeCounted handles a [MethodPots] call, including its request to count.
+func (s *Service) ServeCounted(ctx context.Context, body []byte, toVoter bool) ([]byte, error) {
+	if req := (potsRequest{}); json.Unmarshal(body, &req) == nil && req.Recount && s.cfg.Registry.Leads() {
+		s.Recount(ctx)
+	}
+	return s.ServePots(body, toVoter)
+}
+
+// Recount brings this node's pots up to date with the shards that the registry's leader reaches.
+func (s *Service) Recount(ctx context.Context) {
+	if !s.cfg.Registry.Leads() {
+		s.follow(ctx, true)
+	} else if err := s.count(ctx); err != nil {
+		s.cfg.Log.DebugContext(ctx, "the jackpots were not updated", "error", err)
+	}
+}
+
+// ServePots returns this node's pots. An edge gets neither winners nor adjustments.
 func (s *Service) ServePots(body []byte, toVoter bool) ([]byte, error) {
 	var req potsRequest
 	if err := json.Unmarshal(body, &req); err != nil {
@@ -63,14 +82,14 @@ func (s *Service) Current(ctx context.Context) registry.Pots {
 func (s *Service) Confirmed(ctx context.Context) (_ registry.Pots, ok bool) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	ok = !hasPools(s.cfg.Registry.State()) || s.cfg.Registry.Leads() || s.follow(ctx)
+	ok = !hasPools(s.cfg.Registry.State()) || s.cfg.Registry.Leads() || s.follow(ctx, false)
 	return s.cfg.Registry.State().Pots(), ok
 }
 
 // follow catches up with the registry's leader, and adopts the age of its pots.
-func (s *Service) follow(ctx context.Context) (ok bool) {
+func (s *Service) follow(ctx context.Context, recount bool) (ok bool) {
 	reg := s.cfg.Registry
-	req, nodes := potsRequest{AfterSeq: math.MaxUint64}, []string{reg.Leader()}
+	req, nodes := potsRequest{AfterSeq: math.MaxUint64, Recount: recount}, []string{reg.Leader()}
 	if !reg.HasReplica() {
 		req.AfterSeq = reg.State().Pots().Seq
 		nodes = slices.Compact(append([]string{cmp.Or(*s.source.Load(), reg.Leader())}, reg.Presumed()...))

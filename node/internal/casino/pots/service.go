@@ -76,13 +76,11 @@ func (s *Service) Run(ctx context.Context) {
 	var due time.Time
 	for running := true; running; running = wait.Next(ctx, followEvery) {
 		if !s.cfg.Registry.Leads() {
-			s.follow(ctx)
+			s.follow(ctx, false)
 		} else if now := time.Now(); now.After(due) || !s.isOpen() {
 			s.source.Store(&s.cfg.Node)
 			due = now.Add(countEvery - followEvery/2)
-			if err := s.count(ctx); err != nil {
-				s.cfg.Log.DebugContext(ctx, "the jackpots were not updated", "error", err)
-			}
+			s.Recount(ctx)
 		}
 		s.publish()
 	}
