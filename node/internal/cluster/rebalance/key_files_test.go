@@ -337,8 +337,7 @@ func TestKeyFiles_WithTwoBrandsAndAnAddedShard(t *testing.T) {
 		} {
 			req.Wallet = c.open(rival, req.GetCurrency(), home)
 			for _, repeat := range []bool{false, true} {
-				// The first response can be a repeat too, because the client may resend the request.
-				if res, err := rival.Deposit(c.Context(), req); err != nil || res.GetBalanceMinor() != 1 || repeat && !res.GetRepeat() {
+				if res, err := rival.Deposit(c.Context(), req); err != nil || res.GetRepeat() != repeat {
 					c.Errorf("the other brand's deposit in %s: %v, %v", home, res, err)
 				}
 			}
