@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/internal/testkit/pools"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
@@ -207,6 +208,55 @@ func TestJackpot_APotThatHasJustEndedGetsNoNewTerms(t *testing.T) {
 			if _, err := c.brands(c.operator("acme")).SetBrand(c.Context(), pools.Set(easy)); err == nil || !strings.Contains(err.Error(), "has ended with") {
 				c.Errorf("node %d answers the new terms with %v", via, err)
 			}
+		}
+	})
+}
+
+func TestJackpot_ANewTierWaitsForEveryShard(t *testing.T) {
+	withPots(t, registryApart, func(c *potCluster) {
+		running := pools.Rare("running", tableGame)
+		running.Currency = "USD"
+		c.setPools("acme", running, pools.Rare("gold", tableGame))
+		c.newPlayer("acme", "us-east", tableGame).spin()
+		c.setPools("acme", running)
+		c.network.Down(c.configs[1].Node)
+		for _, c.via = range []int{0, brandEdge} {
+			_, err := c.brands(c.operator("acme")).SetBrand(c.Context(), pools.Set(running, cappedGold()))
+			if api.DetailOf(err).GetEffect() != edgereelv1.Effect_EFFECT_NOT_APPLIED_RETRYABLE || !strings.Contains(err.Error(), "shards [2] did not respond") {
+				c.Errorf("node %d answers the new tier with %v", c.via, err)
+			}
+		}
+		running.Paused = true
+		_, _ = c.brands(c.operator("acme")).SetBrand(c.Context(), pools.Set(running)) // the lost shard cannot confirm it
+		if stored := c.nodes[0].Registry().State().Operator("acme").Jackpots(); len(stored) != 1 || !stored[0].Paused {
+			c.Errorf("after a pause, the registry has %+v", stored)
+		}
+	})
+}
+
+// The registry's leader waits for the silent voter, which makes the count slower than other calls.
+func TestJackpot_TiersChangeWhileADistantRegionIsSilent(t *testing.T) {
+	withPots(t, threeRegions, func(c *potCluster) {
+		c.spreadOut()
+		leader := slices.IndexFunc(c.nodes[:], func(n *node.Node) bool { return n.Registry().Leads() })
+		c.via = (leader + 1) % 3
+		c.setPools("acme", pools.Rare("gold", tableGame))
+		p := c.newPlayer("acme", regions()[c.via], tableGame)
+		p.spin()
+		c.awaitAccount(1, 0) // the next regular count is seconds away
+		p.spin()
+		c.setPools("acme")
+		c.network.Down(c.configs[(leader+2)%3].Node)
+		var err error
+		c.until("a final answer", func() (any, bool) {
+			_, err = c.brands(c.operator("acme")).SetBrand(c.Context(), pools.Set(cappedGold()))
+			return err, api.DetailOf(err).GetEffect() != edgereelv1.Effect_EFFECT_NOT_APPLIED_RETRYABLE
+		})
+		if err == nil || !strings.Contains(err.Error(), "has ended with 0.02 EUR") {
+			c.Errorf("the ended pot's new terms were answered with %v", err)
+		}
+		if _, err := c.brands(c.operator("acme")).SetBrand(c.Context(), pools.Set(pools.Rare("silver", tableGame))); err != nil {
+			c.Errorf("a new pool was answered with %v", err)
 		}
 	})
 }

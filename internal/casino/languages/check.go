@@ -109,7 +109,7 @@ func checkText(tag string, value any, original string) (Text, error) {
 			return nil, fmt.Errorf("has the plural form %.20q: use %s", name, strings.Join(pluralForms, ", "))
 		case !isString && forms[name] != nil:
 			return nil, errors.New("must be a string")
-		case strings.TrimSpace(form) == "":
+		case IsBlank(form):
 			continue
 		}
 		if err := checkForm(form, original, name != otherForm); err != nil {
@@ -132,6 +132,13 @@ func checkText(tag string, value any, original string) (Text, error) {
 // includes the bidirectional overrides, which could reverse the digits of an amount.
 func HasControl(text string) bool {
 	return strings.ContainsFunc(text, unicode.IsControl) || strings.ContainsAny(text, "\u2028\u2029\u202d\u202e")
+}
+
+// IsBlank reports whether a text has only spaces and invisible characters, such as a zero-width space.
+func IsBlank(text string) bool {
+	return !strings.ContainsFunc(text, func(r rune) bool {
+		return !unicode.In(r, unicode.White_Space, unicode.Cf, unicode.Variation_Selector, unicode.Other_Default_Ignorable_Code_Point)
+	})
 }
 
 // countsOf returns the positive counts that select a plural form. The rules repeat after 100.

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/internal/casino/jackpot"
@@ -48,7 +47,7 @@ func (s *Store) setJackpots(current, next *wallet.Operator, req *edgereelv1.SetB
 			switch name := pool.DisplayName(tier.Name); {
 			case languages.HasControl(name):
 				return fmt.Errorf("the display_name of jackpot %s/%s has a line break or another control character", pool.ID, tier.Name)
-			case strings.TrimSpace(name) == "":
+			case languages.IsBlank(name):
 				return fmt.Errorf("the display_name of jackpot %s/%s is blank: write a name, or leave it out", pool.ID, tier.Name)
 			}
 			if err := checkTerms(s.Registry.State().Jackpots(), current, potOf(next, &pool, tier), tier); err != nil {
@@ -61,19 +60,18 @@ func (s *Store) setJackpots(current, next *wallet.Operator, req *edgereelv1.SetB
 
 // recountForNewTiers precedes [checkTerms]. A new tier may have the name of one that has just ended,
 // whose pot looks empty until its last contributions are counted.
-func (s *Store) recountForNewTiers(ctx context.Context, c Change) {
-	current := s.Registered(c.Operator)
+func (s *Store) recountForNewTiers(ctx context.Context, current *wallet.Operator, req *edgereelv1.SetBrandRequest) error {
 	if s.RecountPots == nil || current == nil || current.Settings.JackpotCluster == "" {
-		return
+		return nil
 	}
-	for _, pool := range jackpot.PoolsFrom(c.Request.GetJackpots().GetPools()) {
+	for _, pool := range jackpot.PoolsFrom(req.GetJackpots().GetPools()) {
 		for _, tier := range pool.Tiers {
 			if _, exists := tierOf(current, potOf(current, &pool, tier)); !exists {
-				s.RecountPots(ctx)
-				return
+				return s.RecountPots(ctx)
 			}
 		}
 	}
+	return nil
 }
 
 // checkTerms keeps one person from changing a pot's amount, or from making it easy to win. The

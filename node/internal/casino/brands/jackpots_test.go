@@ -25,6 +25,7 @@ func TestJackpots_OnePersonCannotChangeAPot(t *testing.T) {
 		{`"mini"`, `"mini","display_name":"Mini\u202e"`, "display_name of jackpot gold/mini has a line break or another control character"},
 		{`"grand"`, `"grand","display_name":"Grand\n"`, "display_name of jackpot gold/grand has a line break"},
 		{`"grand"`, `"grand","display_name":" "`, "display_name of jackpot gold/grand is blank"},
+		{`"grand"`, `"grand","display_name":"\u200b \u3164"`, "display_name of jackpot gold/grand is blank"},
 		{"lines", "line", "not a released game"},
 		{"EUR", "eur", "ISO 4217"},
 		{"3333", "0", "either odds_minor or cap_minor"},

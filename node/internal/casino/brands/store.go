@@ -52,8 +52,8 @@ type Store struct {
 	IsCopy func() bool
 	// Returns is needed only for operators with jackpots.
 	Returns Returns
-	// RecountPots adds the shards' latest contributions to the registry's pots. It may be nil.
-	RecountPots func(context.Context)
+	// RecountPots adds every shard's latest contributions to the registry's pots. It may be nil.
+	RecountPots func(context.Context) error
 
 	quota quota
 }
@@ -132,11 +132,13 @@ func (s *Store) Commit(ctx context.Context, c Change) (_ Committed, err error) {
 			return Committed{}, err
 		}
 	}
-	s.recountForNewTiers(ctx, c)
+	stored := s.Registered(c.Operator)
+	if err := s.recountForNewTiers(ctx, stored, c.Request); err != nil {
+		return Committed{}, err
+	}
 	ctx, cancel := context.WithTimeout(ctx, commitTimeout)
 	defer cancel()
-	for {
-		stored := s.Registered(c.Operator)
+	for ; ; stored = s.Registered(c.Operator) {
 		next, err := s.next(cmp.Or(stored, inShards), c)
 		if err != nil {
 			return Committed{}, err

@@ -68,8 +68,7 @@ func (s *Service) CheckOpen(ctx context.Context) error {
 		return nil
 	}
 	if err := s.open(ctx); err != nil {
-		return api.RefuseWithHint("registry_unavailable", "Retry once `edgereel cluster status` shows a leader for the registry and for every shard.",
-			"the pots have not been compared with every shard of this cluster yet")
+		return api.RefuseWithHint("registry_unavailable", leadersHint, "the pots have not been compared with every shard of this cluster yet")
 	}
 	return nil
 }

@@ -28,7 +28,7 @@ func (s *Service) gather(ctx context.Context) (reports []wallet.JackpotReport, u
 	var calls sync.WaitGroup
 	for i, voter := range voters {
 		calls.Go(func() {
-			if !s.ask(ctx, voter, MethodReports, nil, &replies[i]) {
+			if !s.ask(ctx, callTimeout, voter, MethodReports, nil, &replies[i]) {
 				replies[i] = nil
 			}
 		})
@@ -122,7 +122,7 @@ func (s *Service) Reading(shard uint32, pot wallet.PotID) wallet.PotReading {
 
 // open opens the book for this cluster, unless the registry's leader has done so.
 func (s *Service) open(ctx context.Context) error {
-	if s.follow(ctx, false); s.isOpen() {
+	if _ = s.follow(ctx, false); s.isOpen() {
 		return nil
 	}
 	return s.count(ctx)
@@ -135,8 +135,8 @@ func (s *Service) submit(ctx context.Context, op registry.Op) (registry.Result, 
 }
 
 // ask makes a mesh call in JSON, and reports whether it succeeded.
-func (s *Service) ask(ctx context.Context, node, method string, request, reply any) bool {
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+func (s *Service) ask(ctx context.Context, timeout time.Duration, node, method string, request, reply any) bool {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	body, err := json.Marshal(request)
 	if err == nil {

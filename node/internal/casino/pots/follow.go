@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"math"
 	"slices"
 	"time"
 
+	"github.com/edgereel/edgereel/api"
 	"github.com/edgereel/edgereel/internal/casino/jackpot"
 	"github.com/edgereel/edgereel/internal/util/wait"
 	"github.com/edgereel/edgereel/node/registry"
@@ -18,6 +20,10 @@ import (
 const MethodPots = "jackpot-pots"
 
 const applyPoll = 20 * time.Millisecond
+
+const leadersHint = "Retry once `edgereel cluster status` shows a leader for the registry and for every shard."
+
+var errNoLeader = errors.New("the registry has no leader that this node can reach")
 
 type potsRequest struct {
 	// AfterSeq is the Seq of the pots that the caller has.
@@ -32,33 +38,51 @@ type potsReply struct {
 	Seq   uint64 `json:"seq"`
 	// Pots is omitted unless it is newer than the caller's.
 	Pots registry.Pots `json:"pots,omitzero"`
+	// RecountError says why the requested count failed. A leader of v0.5.0 neither counts nor says so.
+	RecountError string `json:"recount_error,omitempty"`
 }
 
 // ServeCounted handles a [MethodPots] call, including its request to count.
 func (s *Service) ServeCounted(ctx context.Context, body []byte, toVoter bool) ([]byte, error) {
-	if req := (potsRequest{}); json.Unmarshal(body, &req) == nil && req.Recount && s.cfg.Registry.Leads() {
-		s.Recount(ctx)
+	var recountErr error
+	if req := (potsRequest{}); json.Unmarshal(body, &req) == nil && req.Recount {
+		if recountErr = errNoLeader; s.cfg.Registry.Leads() {
+			recountErr = s.count(ctx)
+		}
 	}
-	return s.ServePots(body, toVoter)
+	return s.servePots(body, toVoter, recountErr)
 }
 
-// Recount brings this node's pots up to date with the shards that the registry's leader reaches.
-func (s *Service) Recount(ctx context.Context) {
-	if !s.cfg.Registry.Leads() {
-		s.follow(ctx, true)
-	} else if err := s.count(ctx); err != nil {
-		s.cfg.Log.DebugContext(ctx, "the jackpots were not updated", "error", err)
+// Recount brings this node's pots up to date with every shard, or returns a retryable error.
+func (s *Service) Recount(ctx context.Context) (err error) {
+	ctx, cancel := context.WithTimeout(ctx, recountTimeout)
+	defer cancel()
+	if s.cfg.Registry.Leads() {
+		err = s.count(ctx)
+	} else {
+		err = s.follow(ctx, true)
 	}
+	if err != nil {
+		return api.RefuseWithHint("registry_unavailable", leadersHint, "the pots cannot be counted: %s", err)
+	}
+	return nil
 }
 
 // ServePots returns this node's pots. An edge gets neither winners nor adjustments.
 func (s *Service) ServePots(body []byte, toVoter bool) ([]byte, error) {
+	return s.servePots(body, toVoter, nil)
+}
+
+func (s *Service) servePots(body []byte, toVoter bool, recountErr error) ([]byte, error) {
 	var req potsRequest
 	if err := json.Unmarshal(body, &req); err != nil {
 		return nil, fmt.Errorf("read the request for pots: %w", err)
 	}
 	age, pots := s.age(), s.cfg.Registry.State().Pots()
 	reply := potsReply{Leads: s.cfg.Registry.Leads(), AgeMS: age.Milliseconds(), Seq: pots.Seq}
+	if recountErr != nil {
+		reply.RecountError = recountErr.Error()
+	}
 	switch {
 	case pots.Seq <= req.AfterSeq:
 	case toVoter:
@@ -82,13 +106,16 @@ func (s *Service) Current(ctx context.Context) registry.Pots {
 func (s *Service) Confirmed(ctx context.Context) (_ registry.Pots, ok bool) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	ok = !hasPools(s.cfg.Registry.State()) || s.cfg.Registry.Leads() || s.follow(ctx, false)
+	ok = !hasPools(s.cfg.Registry.State()) || s.cfg.Registry.Leads() || s.follow(ctx, false) == nil
 	return s.cfg.Registry.State().Pots(), ok
 }
 
 // follow catches up with the registry's leader, and adopts the age of its pots.
-func (s *Service) follow(ctx context.Context, recount bool) (ok bool) {
-	reg := s.cfg.Registry
+func (s *Service) follow(ctx context.Context, recount bool) error {
+	reg, timeout := s.cfg.Registry, callTimeout
+	if recount {
+		timeout = recountTimeout
+	}
 	req, nodes := potsRequest{AfterSeq: math.MaxUint64, Recount: recount}, []string{reg.Leader()}
 	if !reg.HasReplica() {
 		req.AfterSeq = reg.State().Pots().Seq
@@ -97,16 +124,19 @@ func (s *Service) follow(ctx context.Context, recount bool) (ok bool) {
 	for _, node := range nodes {
 		var reply potsReply
 		asked := time.Now()
-		if node == "" || node == s.cfg.Node || !s.ask(ctx, node, MethodPots, req, &reply) {
+		if node == "" || node == s.cfg.Node || !s.ask(ctx, timeout, node, MethodPots, req, &reply) {
 			continue
 		}
 		if reg.LearnPots(reply.Pots); reply.Leads && s.awaitSeq(ctx, reply.Seq) {
 			s.source.Store(&node)
 			s.counted.Store(new(asked.Add(-time.Duration(reply.AgeMS) * time.Millisecond)))
-			return true
+			if reply.RecountError != "" {
+				return errors.New(reply.RecountError)
+			}
+			return nil
 		}
 	}
-	return false
+	return errNoLeader
 }
 
 // awaitSeq reports whether this node's pots soon reach a sequence number.

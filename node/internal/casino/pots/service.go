@@ -26,6 +26,8 @@ const (
 	staleAfter    = 20 * time.Second
 	callTimeout   = time.Second
 	commitTimeout = 3 * time.Second
+	// recountTimeout covers the call to the registry's leader, its calls to the shards, and its commit.
+	recountTimeout = 2*callTimeout + commitTimeout
 )
 
 // Config configures a Service.
@@ -75,12 +77,16 @@ func (s *Service) Run(ctx context.Context) {
 	s.counted.CompareAndSwap(nil, new(time.Now()))
 	var due time.Time
 	for running := true; running; running = wait.Next(ctx, followEvery) {
+		var err error
 		if !s.cfg.Registry.Leads() {
-			s.follow(ctx, false)
+			err = s.follow(ctx, false)
 		} else if now := time.Now(); now.After(due) || !s.isOpen() {
 			s.source.Store(&s.cfg.Node)
 			due = now.Add(countEvery - followEvery/2)
-			s.Recount(ctx)
+			err = s.count(ctx)
+		}
+		if err != nil {
+			s.cfg.Log.DebugContext(ctx, "the jackpots were not updated", "error", err)
 		}
 		s.publish()
 	}
