@@ -216,5 +216,7 @@ func (p *potAudit) checkAccount(id wallet.PotID, a *edgereelv1.JackpotAccount, r
 	case a.GetUnpaidMinor() < 0 || !restored && (a.GetUnpaidMinor() != 0 || undone != wallet.PotAmount{}):
 		p.fault(id, 0, 0, "no restore explains undone contributions of %s and unpaid prizes of %d", exactText(undone), a.GetUnpaidMinor())
 	}
-	p.note(a.GetUnpaidMinor() > 0, "after a restore, %d minor units that left %s are in no wallet", a.GetUnpaidMinor(), id)
+	p.note(a.GetUnreconciledMinor() > 0, "after a restore, %d minor units that left %s are in no wallet", a.GetUnreconciledMinor(), id)
+	earlierMinor := a.GetUnpaidMinor() - a.GetUnreconciledMinor()
+	p.note(earlierMinor > 0, "past restores undid prizes of %d minor units from %s; adjustments have added %d to that pot", earlierMinor, id, a.GetAddedMinor())
 }

@@ -46,8 +46,10 @@ func newPotsOf(t *testing.T, s sample) *pots {
 	return p
 }
 
+// accountsOf lists the pots of a brand whose pools are held, as they are after a restore.
 func accountsOf(book jackpot.Book) []*edgereelv1.JackpotAccount {
-	return book.Accounts("", func(string) *wallet.Operator { return &wallet.Operator{} })
+	held := &wallet.Operator{Settings: &wallet.OperatorSettings{JackpotCluster: "before the restore"}}
+	return book.Accounts("", func(string) *wallet.Operator { return held })
 }
 
 func (p *pots) playBoth(rounds int) {
@@ -412,6 +414,10 @@ func TestJackpots_AfterAnUnevenRestore(t *testing.T) {
 		*p.book, err = p.book.Open("d", []wallet.JackpotReport{p.report(), p.second.report()}, 1)
 		succeed(t, err)
 		p.passes(Config{}, "are in no wallet")
+		*p.book = p.book.Reconciled(func(string) *wallet.Operator { return &wallet.Operator{} })
+		if notes := fmt.Sprint(p.passes(Config{}, "past restores undid").Jackpots.Notes); strings.Contains(notes, "are in no wallet") {
+			t.Errorf("after staff have dealt with the amount, the notes are %s", notes)
+		}
 	})
 }
 
