@@ -95,10 +95,10 @@ func TestJackpot_CapRuleRefusals(t *testing.T) {
 	}
 	profile.Settings.Revision = 9
 	for want, spoil := range map[string]func(*wallet.JackpotPool){
-		"cap rule 3":   func(p *wallet.JackpotPool) { p.CapRule = 3 },
-		"cap rule 2":   func(p *wallet.JackpotPool) { p.Tiers = p.Tiers[:1] },
-		"do not match": func(p *wallet.JackpotPool) { p.DisplayNames = []string{"a"} },
-		"64 bytes":     func(p *wallet.JackpotPool) { p.DisplayNames = []string{"", strings.Repeat("雷", 22)} },
+		"cap rule 3":    func(p *wallet.JackpotPool) { p.CapRule = 3 },
+		"cap rule 2":    func(p *wallet.JackpotPool) { p.Tiers = p.Tiers[:1] },
+		"do not match":  func(p *wallet.JackpotPool) { p.DisplayNames = []string{"a"} },
+		"64 characters": func(p *wallet.JackpotPool) { p.DisplayNames = []string{"", strings.Repeat("雷", 65)} },
 	} {
 		profile.Settings.Jackpots[0] = cappedPool()
 		spoil(&profile.Settings.Jackpots[0])
@@ -106,6 +106,9 @@ func TestJackpot_CapRuleRefusals(t *testing.T) {
 			t.Errorf("got %q, want %q", res.Detail, want)
 		}
 	}
+	named := cappedPool()
+	named.DisplayNames = []string{"", strings.Repeat("ก", 64)}
+	w.setPools(named)
 }
 
 // The winning values of a tier are the first of its range, so a search counts them.

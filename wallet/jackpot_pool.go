@@ -19,11 +19,12 @@ const MaxPrizeMinor = 1_000_000_000_000_000
 
 // Limits of jackpots. Changing one requires a new Version.
 const (
-	maxPools        = 32
-	maxTiers        = 4
-	maxPotNameBytes = 24
-	maxSeedMinor    = MaxPrizeMinor / 10
-	maxOddsMinor    = 1_000_000_000_000_000
+	maxPools            = 32
+	maxTiers            = 4
+	maxDisplayNameRunes = 64
+	maxPotNameBytes     = 24
+	maxSeedMinor        = MaxPrizeMinor / 10
+	maxOddsMinor        = 1_000_000_000_000_000
 	// capSteps is the mean number of claims while a pot grows from its seed to its cap, under cap rule 1.
 	capSteps = 100
 	million  = 1_000_000
@@ -194,8 +195,10 @@ func (p *JackpotPool) Check() error {
 		return p.invalid("it needs at least one game, and each game needs an id of 1 to %d bytes", maxNameBytes)
 	case p.DisplayNames != nil && (len(p.DisplayNames) != len(p.Tiers) || strings.Join(p.DisplayNames, "") == ""):
 		return p.invalid("its display names do not match its tiers")
-	case slices.ContainsFunc(p.DisplayNames, func(name string) bool { return len(name) > maxNameBytes || !utf8.ValidString(name) }):
-		return p.invalid("a tier's display_name may have at most %d bytes of UTF-8", maxNameBytes)
+	case slices.ContainsFunc(p.DisplayNames, func(name string) bool {
+		return utf8.RuneCountInString(name) > maxDisplayNameRunes || !utf8.ValidString(name)
+	}):
+		return p.invalid("a tier's display_name may have at most %d characters, in UTF-8", maxDisplayNameRunes)
 	}
 	return p.checkTerms()
 }

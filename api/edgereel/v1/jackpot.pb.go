@@ -125,7 +125,7 @@ type JackpotTier struct {
 	OddsMinor int64 `protobuf:"varint,4,opt,name=odds_minor,json=oddsMinor,proto3" json:"odds_minor,omitempty"`
 	// The amount by which the pot must drop.
 	CapMinor int64 `protobuf:"varint,5,opt,name=cap_minor,json=capMinor,proto3" json:"cap_minor,omitempty"`
-	// An optional name for players, in any script and of at most 64 bytes. It can change.
+	// An optional name for players, in any script and of at most 64 characters. It can change.
 	DisplayName   string `protobuf:"bytes,6,opt,name=display_name,json=displayName,proto3" json:"display_name,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
