@@ -17,8 +17,8 @@ import (
 type termsSection struct {
 	Section
 	Language string `json:"language"`
-	// Parts repeats each paragraph as strings and amounts, so that a page can format the amounts
-	// exactly as it formats the pots.
+	// Parts repeats each paragraph as strings, amounts and ratios, so that a page can format the
+	// numbers exactly as it formats the pots.
 	Parts [][]any `json:"parts"`
 }
 
@@ -27,6 +27,16 @@ type amount struct {
 	Minor    int64  `json:"minor,string"`
 	Currency string `json:"currency"`
 	Exponent int    `json:"exponent"`
+}
+
+// ratio is a percentage in a paragraph, as a fraction of 1.
+type ratio struct {
+	Ratio float64 `json:"ratio"`
+}
+
+func ratioOf(fraction *big.Rat) ratio {
+	value, _ := fraction.Float64()
+	return ratio{value}
 }
 
 // WithJackpot adds a section about a pool to the result of [Rules.In], which is empty if the release
@@ -59,20 +69,23 @@ func terms(file *languages.File, local locale, pool *wallet.JackpotPool, currenc
 	add := func(parts ...[]any) {
 		var paragraph strings.Builder
 		for _, part := range slices.Concat(parts...) {
-			if sum, ok := part.(amount); ok {
-				part = local.money(sum)
+			switch value := part.(type) {
+			case amount:
+				part = local.money(value)
+			case ratio:
+				part = local.percent(value)
 			}
 			fmt.Fprint(&paragraph, part)
 		}
 		s.Paragraphs, s.Parts = append(s.Paragraphs, paragraph.String()), append(s.Parts, slices.Concat(parts...))
 	}
-	add(texts["funding"].Fill(values{"share": local.percent(jackpot.Share(pool))}))
+	add(texts["funding"].Fill(values{"share": ratioOf(jackpot.Share(pool))}))
 	for _, tier := range pool.Tiers {
 		odds := texts["odds"].Fill(values{"odds": money(tier.OddsMinor)})
 		if tier.CapMinor > 0 {
 			odds = texts["capped"].Fill(values{"odds": money(tier.MeanOddsMinor()), "cap": money(tier.CapMinor)})
 		}
-		rate := local.percent(big.NewRat(tier.RatePPM, 1e6))
+		rate := ratioOf(big.NewRat(tier.RatePPM, 1e6))
 		add(texts["tier"].Fill(values{"tier": pool.DisplayName(tier.Name), "seed": money(tier.SeedMinor), "rate": rate}), []any{" "}, odds)
 	}
 	add(texts["chance"].Fill(values{"cost": money(pool.MaxCostMinor())}))

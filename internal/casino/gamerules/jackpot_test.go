@@ -28,7 +28,7 @@ func TestWithJackpot(t *testing.T) {
 		{rulesIn("de"), "en", []string{
 			`{"language":"de","lines":[[1]]`, "Studio", `"language":"en"`, "adds 1% ", "mini pot starts at 10.00 EUR", "grows by 0.5% ", "divided by 5,000.00 EUR",
 			"every 1,000,000.00 EUR", "limit of 5,500.00 EUR", "first 4,000.00 EUR", "same time", "since. A pot with a limit is an exception",
-			`"A round wins it with a chance of its cost divided by ",{"minor":"500000","currency":"EUR","exponent":2}`,
+			`"A round wins it with a chance of its cost divided by ",{"minor":"500000","currency":"EUR","exponent":2}`, `grows by ",{"ratio":0.005}`,
 		}},
 		{rulesIn("de"), "de", []string{"adds 1\u00a0% ", "divided by 5.000,00 EUR"}},
 		{rulesIn("en"), "pt-BR", []string{`{"language":"en"`, `"language":"pt"`, "Acumulado", "0,5% para mini, desde 10,00 EUR. A round wins"}},

@@ -25,9 +25,8 @@ type locale struct{ printer *message.Printer }
 
 func localeOf(tag string) locale { return locale{message.NewPrinter(languages.Locale(tag))} }
 
-func (l locale) percent(fraction *big.Rat) string {
-	value, _ := fraction.Float64()
-	return l.printer.Sprint(number.Percent(value, number.MaxFractionDigits(percentDecimals)))
+func (l locale) percent(r ratio) string {
+	return l.printer.Sprint(number.Percent(r.Ratio, number.MaxFractionDigits(percentDecimals)))
 }
 
 // money formats the whole units and the decimals separately, because a float64 cannot hold every

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Controls, Pots, payOf, RoundHistory } from "../dist/game/index.js";
+import { Controls, loadRules, Pots, payOf, RoundHistory } from "../dist/game/index.js";
 import { readCode } from "../dist/page/code.js";
 import { explain, needsRelaunch } from "../dist/page/index.js";
 
@@ -128,4 +128,14 @@ test("pots are stale if the node says so, or if they cannot be read", async (t) 
     seen.push(pots.stale);
   }
   assert.deepEqual([seen, pots.jackpots], [[false, false, true, false, true], ["pool"]]);
+});
+
+test("a jackpot's terms have one kind of digits", async () => {
+  const parts = [[{ ratio: 0.012345 }, " ", { minor: "1000", currency: "EUR", exponent: 2 }]];
+  const player = { rules: async () => ({ effect: "applied", value: JSON.stringify({ sections: [{ parts }] }) }) };
+  const terms = async (language) =>
+    (await loadRules({ player, session: {}, game, language })).value.sections[0].paragraphs[0];
+  assert.equal(await terms("pt-BR"), "1,2345% €\u00a010,00");
+  assert.doesNotMatch(await terms("ar-EG"), /[0-9]/);
+  assert.doesNotMatch(await terms("ar-MA"), /[\u0660-\u0669]/);
 });

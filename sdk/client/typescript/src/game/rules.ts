@@ -1,6 +1,6 @@
 import { type Amount, scaleAmount } from "../page/amount.js";
 import { actionsOf } from "../page/bets.js";
-import { type Currency, formatMoney } from "../page/money.js";
+import { type Currency, formatMoney, localesOf } from "../page/money.js";
 import type { Player } from "../player.js";
 import { type Applied, applied, type NotApplied, type Options } from "../result.js";
 import type { Game, Round } from "../schema.js";
@@ -29,7 +29,7 @@ export interface Choice extends Label {
 }
 
 /** A piece of a paragraph of a jackpot's terms. */
-type Part = string | (Currency & { minor: string });
+type Part = string | (Currency & { minor: string }) | { ratio: number };
 
 /** Loads the rules of the release that the player is on. The value is undefined if that release has none. */
 export async function loadRules(
@@ -43,7 +43,11 @@ export async function loadRules(
   if (!read.value) return applied(undefined);
   const { pay_table: payTable = [], lines = [], ...texts } = JSON.parse(read.value);
   for (const key of ["symbols", "features", "modes", "actions"]) texts[key] = new Map(Object.entries(texts[key] ?? {}));
-  const format = (part: Part) => (typeof part === "string" ? part : formatMoney(BigInt(part.minor), part, language));
+  const percent = new Intl.NumberFormat(localesOf(language), { style: "percent", maximumFractionDigits: 4 });
+  const format = (part: Part) => {
+    if (typeof part === "string") return part;
+    return "ratio" in part ? percent.format(part.ratio) : formatMoney(BigInt(part.minor), part, language);
+  };
   for (const section of texts.sections ?? []) {
     if (section.parts) section.paragraphs = section.parts.map((parts: Part[]) => parts.map(format).join(""));
   }
