@@ -21,13 +21,18 @@ type fixedRegistry struct {
 
 func (r fixedRegistry) State() *registry.State { return r.state }
 
-func change(t *testing.T, current *wallet.Operator, fields string) (*wallet.Operator, error) {
-	t.Helper()
-	state, res := registry.NewState().Apply(&registry.Op{ID: "1", Person: "test", Found: &registry.Found{Releases: []registry.Release{{
+// foundLines starts a registry with the game "lines".
+func foundLines() registry.Op {
+	return registry.Op{ID: "1", Person: "test", Found: &registry.Found{Releases: []registry.Release{{
 		Game: "lines", Version: "1.0.0", Studio: "reels", Kind: "wasm", Profile: "pure", MeterVersion: 1, FuelPerStep: 1, StakeMultipleMinor: 10,
 		Module: registry.Digest{1}, ModuleBytes: 1, ParSheet: registry.Digest{2},
 		Modes: []registry.Mode{{Name: "base", CostX100: 100, RTP: "0.96", MaxWinX: 100}, {ID: 1, Name: "ante", CostX100: 150, RTP: "0.96", MaxWinX: 100}},
-	}}}})
+	}}}}
+}
+
+func change(t *testing.T, current *wallet.Operator, fields string) (*wallet.Operator, error) {
+	t.Helper()
+	state, res := registry.NewState().Apply(new(foundLines()))
 	req := &edgereelv1.SetBrandRequest{}
 	if err := protojson.Unmarshal([]byte("{"+fields+"}"), req); err != nil || res.Refusal != nil {
 		t.Fatal(err, res.Refusal)

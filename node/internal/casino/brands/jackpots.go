@@ -58,20 +58,20 @@ func (s *Store) setJackpots(current, next *wallet.Operator, req *edgereelv1.SetB
 	return nil
 }
 
-// recountForNewTiers precedes [checkTerms]. A new tier may have the name of one that has just ended,
-// whose pot looks empty until its last contributions are counted.
-func (s *Store) recountForNewTiers(ctx context.Context, current *wallet.Operator, req *edgereelv1.SetBrandRequest) error {
-	if s.RecountPots == nil || current == nil || current.Settings.JackpotCluster == "" {
-		return nil
+// needsRecount reports whether the pots must be counted before [checkTerms]. A new tier may have the
+// name of one that has just ended, whose pot looks empty until its last contributions are counted.
+func needsRecount(current *wallet.Operator, req *edgereelv1.SetBrandRequest) bool {
+	if current == nil || current.Settings.JackpotCluster == "" {
+		return false
 	}
 	for _, pool := range jackpot.PoolsFrom(req.GetJackpots().GetPools()) {
 		for _, tier := range pool.Tiers {
 			if _, exists := tierOf(current, potOf(current, &pool, tier)); !exists {
-				return s.RecountPots(ctx)
+				return true
 			}
 		}
 	}
-	return nil
+	return false
 }
 
 // checkTerms keeps one person from changing a pot's amount, or from making it easy to win. The

@@ -133,8 +133,11 @@ func (s *Store) Commit(ctx context.Context, c Change) (_ Committed, err error) {
 		}
 	}
 	stored := s.Registered(c.Operator)
-	if err := s.recountForNewTiers(ctx, stored, c.Request); err != nil {
-		return Committed{}, err
+	if s.RecountPots != nil && needsRecount(stored, c.Request) {
+		if err := s.RecountPots(ctx); err != nil {
+			return Committed{}, err
+		}
+		stored = s.Registered(c.Operator) // another copy of the request may have committed meanwhile
 	}
 	ctx, cancel := context.WithTimeout(ctx, commitTimeout)
 	defer cancel()
