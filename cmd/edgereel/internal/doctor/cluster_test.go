@@ -78,7 +78,8 @@ func planCluster(t *testing.T, voters, edges []string) *cluster {
 	return c
 }
 
-// run starts nodes, and opens a wallet in each region.
+// run starts nodes, opens a wallet in each region, and waits until the registry has activated its
+// rules. The shards can be ready up to a second before that.
 func (c *cluster) run(names []string) *cluster {
 	for _, name := range names {
 		c.must(c.start(name))
@@ -90,6 +91,7 @@ func (c *cluster) run(names []string) *cluster {
 			c.wallets = append(c.wallets, opened.GetWallet().GetWallet())
 		}
 	})
+	c.want(0, "", "cluster activate")
 	return c
 }
 
