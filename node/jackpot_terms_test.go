@@ -16,6 +16,7 @@ import (
 	"github.com/edgereel/edgereel/internal/testkit/loopback"
 	"github.com/edgereel/edgereel/internal/testkit/pools"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/registry"
 )
 
@@ -122,6 +123,20 @@ func (c launchCluster) testJackpotTerms(t *testing.T) {
 	c.setBrand(t, pools.Set(euros, dollars))
 	expect(paying, true)
 	expect(demo, false)
+
+	// A page that sees changed pots reads the terms only once, so no node may serve the earlier ones.
+	digest := retried(t, c.plays(0, paying).ListGames, &edgereelv1.ListGamesRequest{}).GetGames()[0].GetDigest()
+	// The registry's leader acknowledges a change before its followers have applied it.
+	leader := slices.IndexFunc(c.nodes, func(n *node.Node) bool { return n.Registry().Leads() })
+	for i := range c.nodes {
+		euros.Name = fmt.Sprintf("Edition %d", i)
+		retried(t, edgereelv1connect.NewBrandServiceClient(c.client(leader, c.operator)).SetBrand, pools.Set(euros, dollars))
+		rules := retried(t, edgereelv1connect.NewLobbyServiceClient(c.client(i, paying.token)).GetRules, &edgereelv1.GetRulesRequest{Digest: digest})
+		if !strings.Contains(rules.GetRulesJson(), euros.GetName()) {
+			t.Errorf("node %d served the terms from before %q", i, euros.GetName())
+		}
+	}
+
 	euros.Paused = true
 	c.setBrand(t, pools.Set(euros, dollars))
 	expect(paying, false)

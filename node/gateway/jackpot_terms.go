@@ -43,6 +43,9 @@ func (g *Gateway) withJackpotRules(ctx context.Context, req *edgereelv1.GetRules
 	if !known {
 		return "", api.Refuse("not_here", "this node cannot read the wallet, whose currency selects the jackpot's rules")
 	}
+	// A page reads the terms again only when its pots change, and another node may have shown it those.
+	g.cfg.Brands.Registry.CatchUp(ctx)
+	profile = g.cfg.Brands.Registered(caller.GetOperator())
 	for _, r := range g.cfg.Brands.Registry.State().Releases("") {
 		if r.Module.String() != req.GetDigest() {
 			continue
