@@ -37,7 +37,8 @@ var (
 	V030 = Release{Version: "0.3.0", Commit: "abb33be7", LedgerVersion: 6}
 	V040 = Release{Version: "0.4.0", Commit: "30fa98f1", LedgerVersion: 7}
 	V050 = Release{Version: "0.5.0", Commit: "a93803c4", LedgerVersion: 8}
-	All  = []Release{V010, V020, V030, V040, V050}
+	V060 = Release{Version: "0.6.0", Commit: "1f8e0155", LedgerVersion: 9}
+	All  = []Release{V010, V020, V030, V040, V050, V060}
 )
 
 // Latest returns the newest release.
