@@ -4,6 +4,8 @@
 # A missing tool fails a test instead of skipping it. With -trimpath, all clones share one
 # build cache. The linter runs the analyzers that "go test" would repeat.
 export CI=true EDGEREEL_TOOLCHAINS=required GOTOOLCHAIN=local GOFLAGS="${GOFLAGS:--buildvcs=false} -trimpath -vet=off"
+# Releases are built without cgo. With it, most packages would be compiled a second time.
+export CGO_ENABLED=0
 
 # .ci/run runs the race detector on these directories and on these tests of consensus, which
 # are the path of a request and a node's background work. .ci/long covers the rest.
@@ -20,6 +22,13 @@ SKIPPED=77
 packages() {
 	go list -f '{{if or .TestGoFiles .XTestGoFiles}}.{{slice .ImportPath (len .Module.Path)}}{{end}}' ./... |
 		grep -xE "\./($1)" | grep -vxE "\./(${2:-})"
+}
+
+# readme_test_command prints the command with which the README runs the tests.
+readme_test_command() {
+	awk '/^<!-- test-command -->/ {found = 1; next}
+		found && /^```/ {if (inside) exit; inside = 1; next}
+		inside {print}' README.md | grep . || { echo "README.md has no code block after <!-- test-command -->" >&2 && return 1; }
 }
 
 # run_installer COMMAND... first waits for the installers of other runs, because apt and npm
@@ -117,7 +126,7 @@ go_test() {
 #
 # wazero's compiler is slow under the detector, but excluding it with -gcflags causes
 # false reports in crypto/ecdsa's cache.
-race_test() { go_test -race -cpu 1 -parallel 1 "$@" | grep --line-buffered -vE '^(=== |PASS$| *--- PASS: )'; }
+race_test() { CGO_ENABLED=1 go_test -race -cpu 1 -parallel 1 "$@" | grep --line-buffered -vE '^(=== |PASS$| *--- PASS: )'; }
 
 # simulate KIND SECONDS SEED DIRECTORY runs simulations of one kind, with seeds derived from SEED,
 # until they have used SECONDS of CPU time. A busy machine therefore tests as much as an

@@ -20,5 +20,9 @@ runs:
           /go/pkg/mod
           ~/.cache/go-build
           ~/.cache/golangci-lint
-        key: go-${{ github.job }}-${{ hashFiles('go.sum', 'tools/go.sum') }}
-        restore-keys: go-
+          ~/.cache/edgereel-test
+        # A key is saved only once, so without the commit the cache would never follow the source.
+        key: go-${{ github.job }}-${{ github.sha }}
+        restore-keys: |
+          go-${{ github.job }}-
+          go-
