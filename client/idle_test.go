@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 )
 
 // BenchmarkIdle has players who stop playing at the same moment, each with a client of his
@@ -49,7 +51,9 @@ func idle(b *testing.B, players int) {
 	for lines.Scan() && !strings.Contains(lines.Text(), "all are there") {
 	}
 	// On a busy machine some find a node silent, and open no stream to it for a while.
-	await(b, "have a standby", players-players/20, func() int { return min(near.streams.Stats().Streams, far.streams.Stats().Streams) })
+	poll.Until(b, "95% of the players have a standby", time.Minute, func() bool {
+		return min(near.streams.Stats().Streams, far.streams.Stats().Streams) >= players-players/20
+	})
 	b.ReportMetric(float64(memoryInUse()-empty)/float64(players), "playing-B/player")
 	if _, err := fmt.Fprintln(in, "rest"); err != nil {
 		b.Fatal(err)
@@ -72,15 +76,6 @@ func idle(b *testing.B, players int) {
 	}
 	if err := crowd.Wait(); err != nil {
 		b.Fatal(err)
-	}
-}
-
-// await waits until as many players do something.
-func await(b *testing.B, what string, players int, count func() int) {
-	for began := time.Now(); count() < players; <-time.After(50 * time.Millisecond) {
-		if time.Since(began) > time.Minute {
-			b.Fatalf("%d of %d players %s: the machine is too busy for them", count(), players, what)
-		}
 	}
 }
 

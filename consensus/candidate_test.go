@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 )
 
 // TestCandidate_ForgetsItsLeader: a follower gives its silent leader up; then a snapshot
@@ -18,7 +20,7 @@ func TestCandidate_ForgetsItsLeader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLone(t)
 		l.beat()
-		eventually(t, "it gives its leader up", 10*time.Second, func() bool { return l.Raft.State() == raft.Candidate })
+		poll.Until(t, "it gives its leader up", 10*time.Second, func() bool { return l.Raft.State() == raft.Candidate })
 		if err := l.other.InstallSnapshot("x", "x", snapshotOf("old"), &raft.InstallSnapshotResponse{}, strings.NewReader("cut")); err == nil {
 			t.Fatal("half a snapshot was taken for a whole one")
 		}
@@ -105,7 +107,7 @@ func TestCandidate_WinsWhileAsked(t *testing.T) {
 		l := loneOn(t, raft.NewInmemStore(), slowVotes{raft.NewInmemStore()}, &raft.MockFSM{})
 		defer l.stop()
 		l.beat()
-		eventually(t, "it gives its leader up", 10*time.Second, func() bool { return l.Raft.State() == raft.Candidate })
+		poll.Until(t, "it gives its leader up", 10*time.Second, func() bool { return l.Raft.State() == raft.Candidate })
 		if err := l.other.InstallSnapshot("x", "x", snapshotOf("old"), &raft.InstallSnapshotResponse{}, strings.NewReader("cut")); err == nil {
 			t.Fatal("half a snapshot was taken for a whole one")
 		}
@@ -131,7 +133,7 @@ func TestCandidate_WinsWhileAsked(t *testing.T) {
 				}
 			}
 		}()
-		eventually(t, "it leads", 10*time.Second, func() bool { return l.Raft.State() == raft.Leader })
+		poll.Until(t, "it leads", 10*time.Second, func() bool { return l.Raft.State() == raft.Leader })
 		if term := l.Raft.CurrentTerm(); term != 8 {
 			t.Errorf("it leads in term %d: it lost the elections before", term)
 		}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -53,7 +54,7 @@ func TestCheckpoint_ExportAndEntriesReproduceTheLedger(t *testing.T) {
 		}
 		c.close(follower.name)
 		c.open(follower.name)
-		eventually(t, "the same checkpoint", 10*time.Second, func() bool {
+		poll.Until(t, "the same checkpoint", 10*time.Second, func() bool {
 			again, err := c.nodes[follower.name].group.Checkpoint(t.Context())
 			return err == nil && again == end
 		})

@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/wallet"
@@ -27,7 +28,7 @@ func TestGroup_CompactsByBytes(t *testing.T) {
 			}
 			c.builds = map[string]uint8{"a": wallet.Version, "b": wallet.Version, "c": wallet.Version}
 			leader := c.start()
-			eventually(t, "the newest version", time.Minute, func() bool { return leader.version() == wallet.Version })
+			poll.Until(t, "the newest version", time.Minute, func() bool { return leader.version() == wallet.Version })
 			id := testWallet(1)
 			leader.must(openWallet(id))
 			reason := string(bytes.Repeat([]byte("x"), 200))

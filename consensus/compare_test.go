@@ -14,6 +14,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -123,12 +124,12 @@ func TestCompare_Follower(t *testing.T) {
 		other := c.nodes[followers[0]]
 		// The next entry tells the followers that this one is committed.
 		leader.must(deposit(wallet.ID{1, 1}, "d2", 1))
-		eventually(t, "the replica that differs is found", time.Second, func() bool { return len(other.found()) == 1 })
+		poll.Until(t, "the replica that differs is found", time.Second, func() bool { return len(other.found()) == 1 })
 		d := other.found()[0]
 		if !d.Decided() || !slices.Contains(d.Agree, leader.name) || slices.Contains(d.Agree, other.name) || d.Own == d.Majority {
 			t.Errorf("found %+v", d)
 		}
-		eventually(t, "it votes no more", 5*time.Second, func() bool { return other.group.raft.State() == raft.Shutdown })
+		poll.Until(t, "it votes no more", 5*time.Second, func() bool { return other.group.raft.State() == raft.Shutdown })
 		if _, err := other.submit(deposit(wallet.ID{1, 1}, "d3", 1)); err == nil {
 			t.Error("it still answers")
 		}
@@ -191,7 +192,7 @@ func TestCompare_ChangedMemory(t *testing.T) {
 		}
 		leader.must(deposit(id, "d2", 1))
 		leader.must(deposit(id, "d3", 1))
-		eventually(t, "the replica that differs is found", time.Second, func() bool { return len(other.found()) == 1 })
+		poll.Until(t, "the replica that differs is found", time.Second, func() bool { return len(other.found()) == 1 })
 		if d := other.found()[0]; !d.Decided() || slices.Contains(d.Agree, other.name) {
 			t.Errorf("found %+v", d)
 		}
@@ -208,7 +209,7 @@ func TestCompare_Leader(t *testing.T) {
 			return map[string]string{f[0]: "respelt-1", f[1]: "respelt-1"}
 		})
 		_, _ = leader.submit(deposit(wallet.ID{1, 1}, "d2", 1))
-		eventually(t, "the leader that differs is found", 2*time.Second, func() bool { return len(leader.found()) == 1 })
+		poll.Until(t, "the leader that differs is found", 2*time.Second, func() bool { return len(leader.found()) == 1 })
 		if d := leader.found()[0]; !slices.Equal(d.Agree, followers) {
 			t.Errorf("found %+v, want %v to agree", d, followers)
 		}
@@ -229,7 +230,7 @@ func TestCompare_NoMajority(t *testing.T) {
 		_, _ = leader.submit(deposit(wallet.ID{1, 1}, "d2", 1))
 		for _, name := range c.names {
 			n := c.nodes[name]
-			eventually(t, name+" stops", 5*time.Second, func() bool { return len(n.found()) == 1 })
+			poll.Until(t, name+" stops", 5*time.Second, func() bool { return len(n.found()) == 1 })
 			if d := n.found()[0]; d.Decided() {
 				t.Errorf("%s believes %+v", name, d)
 			}
@@ -262,7 +263,7 @@ func TestCompare_StandsStill(t *testing.T) {
 			t.Errorf("told %v, want once how far it is behind", told)
 		}
 		close(free)
-		eventually(t, "it moves again", 5*time.Second, func() bool { told := slow.stood(); return len(told) == 2 && told[1] == 0 })
+		poll.Until(t, "it moves again", 5*time.Second, func() bool { told := slow.stood(); return len(told) == 2 && told[1] == 0 })
 		if n := len(slow.found()); n > 0 {
 			t.Errorf("it is taken for one that differs: %v", slow.found())
 		}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -60,7 +61,7 @@ func bentWhileAway(t *testing.T, seed uint64) (c *cluster, right, wrong, away *s
 func undecided(t *testing.T, seed uint64) (c *cluster, right, wrong, away *simNode) {
 	t.Helper()
 	c, right, wrong, away = bentWhileAway(t, seed)
-	eventually(t, "both stop", 10*time.Second, func() bool { return len(right.found()) == 1 && len(wrong.found()) == 1 })
+	poll.Until(t, "both stop", 10*time.Second, func() bool { return len(right.found()) == 1 && len(wrong.found()) == 1 })
 	if r, w := right.found()[0], wrong.found()[0]; r.Decided() || w.Decided() || !r.Led || w.Led {
 		t.Fatalf("the leader found %+v, its follower %+v", r, w)
 	}
@@ -98,12 +99,12 @@ func TestVerdict_RestartDecidesNothing(t *testing.T) {
 func TestVerdict_RestartWhileDeciding(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, right, wrong, away := bentWhileAway(t, 55)
-		eventually(t, "both doubt", 5*time.Second, func() bool { return right.doubted() != nil && wrong.doubted() != nil })
+		poll.Until(t, "both doubt", 5*time.Second, func() bool { return right.doubted() != nil && wrong.doubted() != nil })
 		c.restartStopped(wrong)
 		if found := wrong.found(); len(found) > 0 {
 			t.Fatalf("it had stopped already: %v", found)
 		}
-		eventually(t, "the leader stops", 10*time.Second, func() bool { return len(right.found()) == 1 })
+		poll.Until(t, "the leader stops", 10*time.Second, func() bool { return len(right.found()) == 1 })
 		c.open(away.name)
 		if d, _, err := right.verdict(); err == nil || away.group.Leader() != "" {
 			t.Errorf("it is decided as %+v, and %q leads", d, away.group.Leader())
@@ -117,7 +118,7 @@ func TestVerdict_SoundPairRestarts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, leader, followers := differing(t, 56, func(_ string, f []string) map[string]string { return map[string]string{f[0]: "respelt-1"} })
 		wrong := c.nodes[followers[0]]
-		eventually(t, "the wrong one stops", 5*time.Second, func() bool { return len(wrong.found()) == 1 })
+		poll.Until(t, "the wrong one stops", 5*time.Second, func() bool { return len(wrong.found()) == 1 })
 		d := wrong.found()[0]
 		c.close(leader.name)
 		c.close(followers[1])
@@ -177,7 +178,7 @@ func TestVerdict_SlowThird(t *testing.T) {
 		stuck.Store(slow.name)
 		leader.must(deposit(id, "respelled", 500))
 		leader.must(deposit(id, "d2", 1))
-		eventually(t, "both stop", 4*time.Second, func() bool { return len(leader.found()) == 1 && len(wrong.found()) == 1 })
+		poll.Until(t, "both stop", 4*time.Second, func() bool { return len(leader.found()) == 1 && len(wrong.found()) == 1 })
 		close(free)
 		for n, want := range map[*simNode]bool{leader: true, wrong: false} {
 			if d, right, err := n.verdict(); err != nil || right != want || !slices.Contains(d.Agree, slow.name) {

@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -22,7 +23,7 @@ func TestConfirmHead(t *testing.T) {
 			return seq
 		}
 		diverged := c.nodes[followers[0]]
-		eventually(t, "the follower applies the changed deposit", time.Second, func() bool { return head(diverged) == head(leader) })
+		poll.Until(t, "the follower applies the changed deposit", time.Second, func() bool { return head(diverged) == head(leader) })
 		if seq, err := confirm(diverged); err == nil {
 			t.Errorf("a diverged replica confirmed sequence %d", seq)
 		}

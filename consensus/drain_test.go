@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/transport/simnet"
 	"github.com/edgereel/edgereel/wallet"
@@ -94,7 +95,7 @@ func TestGroup_HomeWithoutFlapping(t *testing.T) {
 		c.start()
 		c.wallet(wallet.ID{1, 1})
 		home := c.nodes["a"]
-		eventually(t, "home leads", 2*time.Minute, home.group.Leads)
+		poll.Until(t, "home leads", 2*time.Minute, home.group.Leads)
 		c.kill("a")
 		c.leader("a")
 		term := func() uint64 { return c.nodes["b"].group.raft.CurrentTerm() }
@@ -109,7 +110,7 @@ func TestGroup_HomeWithoutFlapping(t *testing.T) {
 			t.Errorf("a home that was never well for long moved leadership: term %d, then %d", before, now)
 		}
 		c.revive("a")
-		eventually(t, "home leads again", 2*time.Minute, home.group.Leads)
+		poll.Until(t, "home leads again", 2*time.Minute, home.group.Leads)
 		moved := term()
 		settle(5 * time.Minute)
 		if now := term(); now != moved || !home.group.Leads() {
@@ -130,7 +131,7 @@ func TestGroup_NoWayToADeadHome(t *testing.T) {
 		id := wallet.ID{1, 1}
 		c.wallet(id)
 		for i := range tier.Small(1, 5) { // another moment between two looks for the home each time
-			eventually(t, "home leads", 3*time.Minute, c.nodes["a"].group.Leads)
+			poll.Until(t, "home leads", 3*time.Minute, c.nodes["a"].group.Leads)
 			settle(20*time.Second + time.Duration(i)*time.Second)
 			c.kill("a")
 			next := c.leader("a")

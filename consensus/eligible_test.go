@@ -8,6 +8,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/edgereel/edgereel/consensus/internal/strictraft"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 )
 
 func TestEligible_IneligibleReplicaOnlyVotes(t *testing.T) {
@@ -34,6 +35,6 @@ func TestEligible_IneligibleReplicaOnlyVotes(t *testing.T) {
 		}
 
 		second.group.Members().SetEligible(true)
-		eventually(t, "the eligible replica wins with the other's vote", 5*time.Second, second.group.Leads)
+		poll.Until(t, "the eligible replica wins with the other's vote", 5*time.Second, second.group.Leads)
 	})
 }

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 )
 
 // noMarks is a store of marks that keeps none.
@@ -52,6 +54,6 @@ func TestGuard_HearsWhoCameSecond(t *testing.T) {
 		r.Hello(Hello{Node: "early"})
 		r.Hello(Hello{Node: "late"})
 		close(now)
-		eventually(t, "it takes part", 200*time.Millisecond, r.transport.Guard.Open)
+		poll.Until(t, "it takes part", 200*time.Millisecond, r.transport.Guard.Open)
 	})
 }

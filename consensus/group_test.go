@@ -5,6 +5,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -34,7 +35,7 @@ func TestGroup_TellsLeader(t *testing.T) {
 		old := c.start()
 		hear := func(n *simNode, leader string) {
 			t.Helper()
-			eventually(t, n.name+" hears that "+leader+" leads", 10*time.Second, func() bool { return n.heard() == leader })
+			poll.Until(t, n.name+" hears that "+leader+" leads", 10*time.Second, func() bool { return n.heard() == leader })
 		}
 		for _, name := range c.names {
 			hear(c.nodes[name], old.name)

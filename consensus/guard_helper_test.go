@@ -12,6 +12,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -105,7 +106,7 @@ func (c *cluster) replaceFolder(name, by string) {
 func (c *cluster) mustRefuse(name string, reason error) {
 	c.t.Helper()
 	n := c.nodes[name]
-	eventually(c.t, name+" is refused", 20*time.Second, func() bool { return len(n.fatals()) > 0 })
+	poll.Until(c.t, name+" is refused", 20*time.Second, func() bool { return len(n.fatals()) > 0 })
 	err := n.fatals()[0]
 	if !errors.Is(err, reason) || !strings.Contains(err.Error(), "cluster decommission "+name) {
 		c.t.Errorf("%s is refused by %v, want %v and what to do", name, err, reason)

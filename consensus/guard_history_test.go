@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/consensus/internal/strictraft"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -202,7 +203,7 @@ func TestGuard_NewDiskWhileOneWasAway(t *testing.T) {
 		c.restart(leader.name)
 		c.restart("d")
 		c.leader("").must(deposit(wallet.ID{1}, "after", 1))
-		eventually(t, "it takes part", 20*time.Second, c.nodes[renewed].group.TakesPart)
+		poll.Until(t, "it takes part", 20*time.Second, c.nodes[renewed].group.TakesPart)
 		checkFatal(t, c)
 	})
 }
@@ -225,7 +226,7 @@ func TestGuard_NewDiskOfALearner(t *testing.T) {
 		c.expel(renewed)
 		leader = c.leader("")
 		c.restart(renewed)
-		eventually(t, "it hears the others", 20*time.Second, c.nodes[renewed].group.TakesPart)
+		poll.Until(t, "it hears the others", 20*time.Second, c.nodes[renewed].group.TakesPart)
 		c.net.Isolate(renewed) // hellos have a way of their own
 		c.change("let it learn", func(ctx context.Context, m *Members) (bool, error) {
 			_, err := m.Admit(ctx, renewed)
@@ -284,7 +285,7 @@ func TestGuard_HearsWhoCame(t *testing.T) {
 			c.restart(first)
 			settle(apart)
 			c.restart(second)
-			eventually(t, "the first one takes part", 200*time.Millisecond, c.nodes[first].group.TakesPart)
+			poll.Until(t, "the first one takes part", 200*time.Millisecond, c.nodes[first].group.TakesPart)
 			c.crash(first, 0)
 			c.crash(second, 0)
 		}
@@ -311,7 +312,7 @@ func TestGuard_HearsLate(t *testing.T) {
 					c.rejoins = witness.name
 				}
 				c.restart(witness.name)
-				eventually(t, "it takes part", 20*time.Second, witness.group.TakesPart)
+				poll.Until(t, "it takes part", 20*time.Second, witness.group.TakesPart)
 				c.restart(leader.name)
 				c.mustRefuse(witness.name, strictraft.ErrLostLog)
 			})
@@ -396,7 +397,7 @@ func TestGuard_WaitsForItsRemoval(t *testing.T) {
 			t.Error("it takes part beside what is remembered of its old disk")
 		}
 		c.expel(victim.name)
-		eventually(t, "it takes part", 20*time.Second, victim.group.TakesPart)
+		poll.Until(t, "it takes part", 20*time.Second, victim.group.TakesPart)
 		checkFatal(t, c)
 	})
 }

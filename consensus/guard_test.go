@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/consensus/internal/strictraft"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -98,7 +99,7 @@ func TestGuard_Permits(t *testing.T) {
 				c.fill(leader, "before", 5)
 				fn(c, leader)
 				c.leader("").must(deposit(wallet.ID{1}, "after", 5))
-				eventually(t, "all take part", 20*time.Second, func() bool {
+				poll.Until(t, "all take part", 20*time.Second, func() bool {
 					for _, name := range c.names {
 						if n := c.nodes[name]; !n.group.TakesPart() {
 							return false
@@ -184,13 +185,13 @@ func TestGuard_TwoDisksRollBack(t *testing.T) {
 			c.replaceFolder(name, kept[name])
 			c.restart(name)
 		}
-		eventually(t, "a is refused", 20*time.Second, func() bool { return len(c.nodes["a"].fatals()) > 0 })
+		poll.Until(t, "a is refused", 20*time.Second, func() bool { return len(c.nodes["a"].fatals()) > 0 })
 		settle(3 * time.Second) // b polls at least once a second
 		if c.nodes["b"].group.TakesPart() {
 			t.Fatal("b takes part, although only a disk that it knows to be outdated has responded")
 		}
 		c.restart("c")
-		eventually(t, "b is refused", 20*time.Second, func() bool { return len(c.nodes["b"].fatals()) > 0 })
+		poll.Until(t, "b is refused", 20*time.Second, func() bool { return len(c.nodes["b"].fatals()) > 0 })
 	})
 }
 
@@ -219,7 +220,7 @@ func TestGuard_AfterInstall(t *testing.T) {
 		settle(3 * time.Second) // the others store what they remember
 		c.close(away.name)
 		c.restart(away.name)
-		eventually(t, "the replica takes part again", 10*time.Second, func() bool { return away.group.TakesPart() })
+		poll.Until(t, "the replica takes part again", 10*time.Second, func() bool { return away.group.TakesPart() })
 		leader.must(deposit(id, "after", 1))
 		c.agree()
 		if f := away.fatals(); len(f) != 0 {

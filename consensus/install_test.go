@@ -15,6 +15,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -47,7 +48,7 @@ func TestGroup_Install(t *testing.T) {
 		}
 		c.refuse = 3
 		c.restart(lost.name)
-		eventually(t, "the replica installs the snapshot", time.Minute, func() bool {
+		poll.Until(t, "the replica installs the snapshot", time.Minute, func() bool {
 			var seq uint64
 			lost.group.View(func(s *wallet.Shard) { seq = s.Head().Seq })
 			return seq >= 200
@@ -92,7 +93,7 @@ func TestGroup_InstallBesideDamage(t *testing.T) {
 		}
 		c.restart(lost.name)
 		c.agree()
-		eventually(t, "the journal is complete", time.Minute, func() bool { last, _ := lost.journal.Last(); return last >= 200 })
+		poll.Until(t, "the journal is complete", time.Minute, func() bool { last, _ := lost.journal.Last(); return last >= 200 })
 		awaitHistory(t, lost)
 		if err := lost.journal.Verify(t.Context(), func(context.Context) error { return nil }); err != nil {
 			t.Error(err)
@@ -110,7 +111,7 @@ func (n *simNode) SegmentIndex(_ context.Context, _ uint32, voter string, reques
 
 func awaitHistory(t *testing.T, n *simNode) {
 	t.Helper()
-	eventually(t, n.name+" fetches its missing segments", time.Minute, func() bool { return len(n.journal.Unavailable()) == 0 })
+	poll.Until(t, n.name+" fetches its missing segments", time.Minute, func() bool { return len(n.journal.Unavailable()) == 0 })
 }
 
 // sameJournal compares every record of two replicas.

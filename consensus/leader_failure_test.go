@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/transport/simnet"
 	"github.com/edgereel/edgereel/wallet"
@@ -179,7 +180,7 @@ func TestGroup_FailoverBesideTheLeader(t *testing.T) {
 				c.rounds(10, id, func(lost string) {
 					start := time.Now()
 					inject(lost)
-					eventually(t, "an election", time.Minute, func() bool {
+					poll.Until(t, "an election", time.Minute, func() bool {
 						return slices.ContainsFunc(c.names, func(name string) bool { return name != lost && c.nodes[name].group.isRaftLeader() })
 					})
 					gaps = append(gaps, time.Since(start))

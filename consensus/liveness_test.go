@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -29,7 +30,7 @@ func TestStalled_ApplyLoop(t *testing.T) {
 	var apply sync.WaitGroup
 	m.view(func(*wallet.Shard) {
 		apply.Go(func() { m.history(3, testShard, 1) })
-		eventually(t, "the apply loop waits for the lock", time.Minute, func() bool {
+		poll.Until(t, "the apply loop waits for the lock", time.Minute, func() bool {
 			free := m.mu.TryRLock()
 			if free {
 				m.mu.RUnlock()

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/consensus/internal/strictraft"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -193,7 +194,7 @@ func TestMembers_NewDiskUnderTheOldName(t *testing.T) {
 		// Its new disk is the one that is remembered now.
 		c.crash(victim, 0)
 		c.restart(victim)
-		eventually(t, "it takes part again", 20*time.Second, c.nodes[victim].group.TakesPart)
+		poll.Until(t, "it takes part again", 20*time.Second, c.nodes[victim].group.TakesPart)
 		c.crash(victim, 0)
 		c.replaceFolder(victim, "")
 		c.restart(victim)

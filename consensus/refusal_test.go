@@ -7,6 +7,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 )
 
 // TestPipeline_GoesOnAfterARefusal: a follower that says no to entries now and then, while
@@ -54,7 +56,7 @@ func TestPipeline_GoesOnAfterARefusal(t *testing.T) {
 		}
 		close(stop)
 		players.Wait()
-		eventually(t, "c has all entries", 2*time.Second, func() bool { return missing() == 0 })
+		poll.Until(t, "c has all entries", 2*time.Second, func() bool { return missing() == 0 })
 		c.agree()
 	})
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -31,7 +32,7 @@ func TestMembers_NewDiskAfterAFounderLeft(t *testing.T) {
 		c.expel(victim)
 		c.admit(victim)
 		c.leader("").must(deposit(wallet.ID{1}, "after", 5))
-		eventually(t, "it takes part", 20*time.Second, c.nodes[victim].group.TakesPart)
+		poll.Until(t, "it takes part", 20*time.Second, c.nodes[victim].group.TakesPart)
 		c.agree()
 	})
 }

@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -19,7 +20,7 @@ func longLog(t *testing.T, cores *Cores) (*cluster, wallet.ID) {
 	timers.SnapshotEntries = 5000
 	c.allTimers(timers)
 	c.start()
-	eventually(t, "a leads", time.Minute, c.nodes["a"].group.Leads)
+	poll.Until(t, "a leads", time.Minute, c.nodes["a"].group.Leads)
 	leader := c.leader("")
 	id := wallet.ID{1, 1}
 	leader.must(openWallet(id))
@@ -96,7 +97,7 @@ func TestReplay_NewLeaderStopsWaiting(t *testing.T) {
 		if err := c.nodes["a"].group.GiveTo(t.Context(), "c"); err != nil {
 			t.Fatal(err)
 		}
-		eventually(t, "c leads", time.Second, c.nodes["c"].group.Leads)
+		poll.Until(t, "c leads", time.Second, c.nodes["c"].group.Leads)
 		c.nodes["c"].must(deposit(id, "x", 1))
 	})
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -21,7 +22,7 @@ func (c *cluster) returnEmpty(n *simNode) {
 	c.rejoins = n.name
 	settle(time.Second)
 	c.open(n.name)
-	eventually(c.t, "the empty replica takes part", 10*time.Second, n.group.TakesPart)
+	poll.Until(c.t, "the empty replica takes part", 10*time.Second, n.group.TakesPart)
 }
 
 func (n *simNode) wholeLog() (entries []*raft.Log) {
@@ -53,7 +54,7 @@ func (n *simNode) sendFirstEntries(to *simNode, term uint64, entries []*raft.Log
 func (c *cluster) fillPartly(n *simNode, entries []*raft.Log) {
 	c.t.Helper()
 	leader := c.leader("")
-	eventually(c.t, "the replica accepts the entries", 10*time.Second, func() bool {
+	poll.Until(c.t, "the replica accepts the entries", 10*time.Second, func() bool {
 		return leader.sendFirstEntries(n, leader.group.raft.CurrentTerm(), entries) == nil
 	})
 }
@@ -101,7 +102,7 @@ func TestGuard_ReturnedReplicaElectsNoStaleVoter(t *testing.T) {
 				}
 				c.rejoin(stale.name)
 				c.open(stale.name)
-				eventually(c.t, "the stale replica takes part", 10*time.Second, stale.group.TakesPart)
+				poll.Until(c.t, "the stale replica takes part", 10*time.Second, stale.group.TakesPart)
 				if got := stale.group.raft.LastIndex(); tc.tail > 0 && got <= leader.group.raft.LastIndex() {
 					c.t.Fatalf("the stale log ends at %d, before the leader's", got)
 				}
@@ -160,7 +161,7 @@ func TestGuard_ReturnedFounderLeadsOnlyAfterCatchingUp(t *testing.T) {
 		}
 		// Even an election that does start must fail.
 		request := &raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}}
-		eventually(t, "an election starts", 10*time.Second, func() bool {
+		poll.Until(t, "an election starts", 10*time.Second, func() bool {
 			return c.leader("").group.transport.TimeoutNow(raftID(founder), raftAddress(founder), request, &raft.TimeoutNowResponse{}) == nil
 		})
 		c.neverLead(founder)
@@ -195,7 +196,7 @@ func TestGuard_ReturnedReplicaAmongOlderBuilds(t *testing.T) {
 		}
 		c.detour.late.Store(&late)
 		c.setNonVoter("a", true)
-		eventually(t, "the leader starts to send its log", time.Second, func() bool { return requests.Load() == 2 })
+		poll.Until(t, "the leader starts to send its log", time.Second, func() bool { return requests.Load() == 2 })
 		c.fillPartly(founder, entries)
 		c.crash("a", 0)
 		c.isolate("a")
@@ -224,7 +225,7 @@ func TestGuard_JoiningReplicaPollsCurrentVoters(t *testing.T) {
 		}
 		c.leader(deposed.name)
 		c.join("d")
-		eventually(t, "the empty replica takes part", 10*time.Second, c.nodes["d"].group.TakesPart)
+		poll.Until(t, "the empty replica takes part", 10*time.Second, c.nodes["d"].group.TakesPart)
 		if deposed.sendFirstEntries(c.nodes["d"], term, entries) == nil {
 			t.Fatal("the replica acknowledged the entries of a deposed leader")
 		}

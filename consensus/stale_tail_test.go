@@ -10,6 +10,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/storage"
 )
 
@@ -45,7 +46,7 @@ func TestTail_CrashWhileInstalled(t *testing.T) {
 				c, old, leader := deposed(t, 3002, kind)
 				c.refuse = 1 << 30 // segments of the journal: the installation waits for them
 				c.net.Rejoin(old.name)
-				eventually(t, "the snapshot is on the deposed leader's disk", time.Minute, func() bool {
+				poll.Until(t, "the snapshot is on the deposed leader's disk", time.Minute, func() bool {
 					c.mu.Lock()
 					defer c.mu.Unlock()
 					return c.refuse < 1<<30

@@ -9,6 +9,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -28,7 +29,7 @@ func TestGroup_StaleLeader(t *testing.T) {
 			if err := first.group.raft.LeadershipTransferToServer("a", "a").Error(); err != nil {
 				t.Fatal(err)
 			}
-			eventually(t, "a leads", time.Minute, old.group.Leads)
+			poll.Until(t, "a leads", time.Minute, old.group.Leads)
 		}
 		id := wallet.ID{1, 1}
 		old.must(openWallet(id))
@@ -70,7 +71,7 @@ func TestGroup_StaleLeader(t *testing.T) {
 				t.Log("answered with the present balance")
 			}
 		}
-		eventually(t, "the old leader steps down", time.Minute, func() bool { return !old.group.Leads() })
+		poll.Until(t, "the old leader steps down", time.Minute, func() bool { return !old.group.Leads() })
 		c.agree()
 	})
 }
@@ -144,11 +145,11 @@ func TestGroup_RefusalOfAnotherTerm(t *testing.T) {
 		next := c.leader(old.name)
 		next.must(deposit(id, "d1", 1000))
 		c.net.Rejoin(old.name)
-		eventually(t, "the old leader leads again", time.Minute, func() bool {
+		poll.Until(t, "the old leader leads again", time.Minute, func() bool {
 			to := raft.ServerID(old.name)
 			return old.group.isRaftLeader() || next.group.raft.LeadershipTransferToServer(to, raft.ServerAddress(to)).Error() == nil
 		})
-		eventually(t, "the old leader leads", time.Minute, old.group.isRaftLeader)
+		poll.Until(t, "the old leader leads", time.Minute, old.group.isRaftLeader)
 		close(thaw)
 		var failed *Error
 		if err := <-answered; !errors.As(err, &failed) || failed.Effect != wallet.NotAppliedRetryable {

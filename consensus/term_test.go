@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/wallet"
@@ -37,7 +38,7 @@ func TestGroup_ClockSteps(t *testing.T) {
 		if ahead := time.Until(leader.shardTime()); ahead.Abs() > time.Second {
 			t.Errorf("shard time is %s ahead", ahead)
 		}
-		eventually(t, "another leads", 3*time.Minute, func() bool { return !leader.group.Leads() })
+		poll.Until(t, "another leads", 3*time.Minute, func() bool { return !leader.group.Leads() })
 		next := c.leader(leader.name)
 		next.must(deposit(id, "d2", 1))
 		if ahead := time.Until(next.shardTime()); ahead.Abs() > time.Second {
@@ -149,7 +150,7 @@ func TestGroup_ConfirmClocks(t *testing.T) {
 		c := newCluster(t, 66)
 		c.builds = map[string]uint8{"a": wallet.Version, "b": wallet.Version, "c": wallet.Version}
 		leader := c.start()
-		eventually(t, "the newest version", time.Minute, func() bool { return leader.version() == wallet.Version })
+		poll.Until(t, "the newest version", time.Minute, func() bool { return leader.version() == wallet.Version })
 		leader.must(openWallet(wallet.ID{1, 1}))
 		settle(2 * time.Minute)
 		for _, n := range c.nodes {
@@ -209,7 +210,7 @@ func TestGroup_Home(t *testing.T) {
 		if c.leader("") != away {
 			t.Error("leadership went to a home that just started")
 		}
-		eventually(t, "the home leads", 2*time.Minute, home.group.Leads)
+		poll.Until(t, "the home leads", 2*time.Minute, home.group.Leads)
 		home.must(openWallet(wallet.ID{1, 1}))
 	})
 }

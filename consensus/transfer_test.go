@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/consensus/internal/strictraft"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -56,7 +57,7 @@ func TestTransfer_HomeInstalls(t *testing.T) {
 		if now := leader.group.raft.CurrentTerm(); now != term {
 			t.Errorf("the leader changed: term %d, then %d", term, now)
 		}
-		eventually(t, "home leads", 2*time.Minute, c.nodes["c"].group.Leads)
+		poll.Until(t, "home leads", 2*time.Minute, c.nodes["c"].group.Leads)
 		c.agree()
 	})
 }
@@ -100,7 +101,7 @@ func TestTransfer_HomeReplays(t *testing.T) {
 			leader.must(deposit(id, fmt.Sprint("x", i), 1))
 		}
 		home.sluggish.Store(0)
-		eventually(t, "home leads", 2*time.Minute, home.group.Leads)
+		poll.Until(t, "home leads", 2*time.Minute, home.group.Leads)
 		c.agree()
 	})
 }
@@ -188,6 +189,6 @@ func TestTransfer_HomeLoadsGames(t *testing.T) {
 		if c.leader("") != away {
 			t.Error("leadership went to a home that cannot play its games yet")
 		}
-		eventually(t, "home leads", 2*time.Minute, c.nodes["a"].group.Leads)
+		poll.Until(t, "home leads", 2*time.Minute, c.nodes["a"].group.Leads)
 	})
 }

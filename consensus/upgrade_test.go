@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -49,7 +50,7 @@ func TestGroup_ActivatesWhatAllVotersKnow(t *testing.T) {
 			t.Fatalf("version %d although %s does not answer", v, old.name)
 		}
 		c.open(old.name)
-		eventually(t, "the version is active", time.Minute, func() bool { return c.leader("").version() == 2 })
+		poll.Until(t, "the version is active", time.Minute, func() bool { return c.leader("").version() == 2 })
 		leader = c.leader("")
 		if a := leader.must(release(1)); a.Kind != wallet.KindRelease {
 			t.Errorf("the release came to %+v", a.Result)
@@ -70,7 +71,7 @@ func TestGroup_ActivatesAtTheStart(t *testing.T) {
 		c := newCluster(t, 81)
 		c.builds = map[string]uint8{"a": 9, "b": 9, "c": 9}
 		leader := c.start()
-		eventually(t, "the version is active", 5*time.Second, func() bool { return leader.version() == wallet.Version })
+		poll.Until(t, "the version is active", 5*time.Second, func() bool { return leader.version() == wallet.Version })
 		leader.must(openWallet(wallet.ID{1, 1}))
 		// Entries, snapshots and restarts of the new version are the same everywhere.
 		for i := range uint64(60) {

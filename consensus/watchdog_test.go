@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/edgereel/edgereel/consensus/internal/strictraft"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -97,7 +98,7 @@ func losesOffice(t *testing.T, kind storage.LogKind) {
 		}()
 		settle(time.Second)
 		c.slow(leader.name, 800*time.Millisecond)
-		eventually(t, "another voter leads", 2*time.Second, func() bool {
+		poll.Until(t, "another voter leads", 2*time.Second, func() bool {
 			for _, name := range c.names {
 				if name != leader.name && c.nodes[name].group.Leads() {
 					return true
@@ -166,7 +167,7 @@ func TestWatch_HangingDisk(t *testing.T) {
 		victim := c.leader("")
 		c.slow(victim.name, diskDead+3*time.Second)
 		_, _ = victim.submit(deposit(id, "hangs", 1))
-		eventually(t, "the process of the hanging disk is told to end", diskDead+3*time.Second, func() bool { return len(victim.fatals()) > 0 })
+		poll.Until(t, "the process of the hanging disk is told to end", diskDead+3*time.Second, func() bool { return len(victim.fatals()) > 0 })
 		c.slow(victim.name, 0)
 		c.leader("").must(deposit(id, "goes on", 1))
 		settle(5 * time.Second)
@@ -236,7 +237,7 @@ func TestWatch_BetterDiskLater(t *testing.T) {
 			t.Fatalf("leadership moved while all disks were slow: term %d, then %d", before, now)
 		}
 		c.slow(leader.name, 800*time.Millisecond)
-		eventually(t, "a voter with a better disk leads", 2*time.Second, func() bool { return !leader.group.Leads() })
+		poll.Until(t, "a voter with a better disk leads", 2*time.Second, func() bool { return !leader.group.Leads() })
 	})
 }
 
@@ -267,7 +268,7 @@ func TestWatch_SteadilySlowDisk(t *testing.T) {
 				c.slow(name, 0)
 			}
 		}
-		eventually(t, "a voter with a better disk leads", slowFor+ledFor+2*time.Second, func() bool { return !leader.group.Leads() })
+		poll.Until(t, "a voter with a better disk leads", slowFor+ledFor+2*time.Second, func() bool { return !leader.group.Leads() })
 	})
 }
 
@@ -298,7 +299,7 @@ func TestWatch_HeirHasTheLog(t *testing.T) {
 			t.Errorf("%s, which lacks half of the log, is told to stand", heir)
 		}
 		c.rejoin(third.name)
-		eventually(t, "the one that has the log is asked", 5*time.Second, func() bool { heir, _ := leader.group.stepAsideTarget(); return heir == third.name })
+		poll.Until(t, "the one that has the log is asked", 5*time.Second, func() bool { heir, _ := leader.group.stepAsideTarget(); return heir == third.name })
 		close(free)
 		c.agree()
 	})

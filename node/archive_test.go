@@ -12,6 +12,7 @@ import (
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/internal/backup/target"
 	"github.com/edgereel/edgereel/internal/testkit/loopback"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/s3test"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/config"
@@ -34,18 +35,18 @@ func TestNode_Archives(t *testing.T) {
 		away := archive + ".away"
 		must(t, os.Rename(archive, away))
 		c.start(2)
-		eventually(t, "the node takes part without the archive", func(ctx context.Context) (struct{}, error) { return struct{}{}, c.takesPart(ctx, 2) })
+		poll.Value(t, "the node takes part without the archive", patience, func(ctx context.Context) (struct{}, error) { return struct{}{}, c.takesPart(ctx, 2) })
 		_, err := c.audit(2).HashAt(t.Context(), &edgereelv1.HashAtRequest{Shard: 2, ShardSeq: 1})
 		if api.DetailOf(err).GetCode() != "archived" {
 			t.Errorf("an archived record: %v", err)
 		}
-		eventually(t, "the feed stops at an archived record", func(ctx context.Context) (any, error) {
+		poll.Value(t, "the feed stops at an archived record", patience, func(ctx context.Context) (any, error) {
 			if _, _, err := c.followToHead(ctx, 2, &edgereelv1.Cursor{Shard: 2}); api.DetailOf(err).GetCode() != "archived" {
 				return nil, fmt.Errorf("got %w", err)
 			}
 			return nil, nil
 		})
-		eventually(t, "the nodes report the archive", func(context.Context) (any, error) {
+		poll.Value(t, "the nodes report the archive", patience, func(context.Context) (any, error) {
 			if failing := c.sumAll(t, "archive_failing"); failing != 3 {
 				return nil, fmt.Errorf("%v nodes do", failing)
 			}
@@ -72,9 +73,9 @@ func (c *cluster) depositUntilArchived(t *testing.T, wallet string, from int) {
 		}
 	}
 	for i := from; i < from+100; i++ {
-		eventually(t, "deposit", deposit(i))
+		poll.Value(t, "deposit", patience, deposit(i))
 	}
-	eventually(t, "no node has a sealed segment of shard 2", func(context.Context) (struct{}, error) {
+	poll.Value(t, "no node has a sealed segment of shard 2", patience, func(context.Context) (struct{}, error) {
 		for _, cfg := range c.configs {
 			if here, err := filepath.Glob(filepath.Join(cfg.Data, "journal", "00000002", "*.seg")); err != nil || len(here) > 1 {
 				return struct{}{}, fmt.Errorf("%v, %w", here, err)
@@ -84,7 +85,7 @@ func (c *cluster) depositUntilArchived(t *testing.T, wallet string, from int) {
 	})
 	c.verify(t)
 	c.awaitFeed(0, &edgereelv1.Cursor{Shard: 2}, map[string]int{"deposit": from + 101})
-	eventually(t, "a repeat", deposit(1))
+	poll.Value(t, "a repeat", patience, deposit(1))
 }
 
 func TestNode_ArchiveMovesToS3(t *testing.T) {

@@ -13,6 +13,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/api/token"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/node/internal/recovery/datadir"
 )
 
@@ -25,7 +26,7 @@ func TestAuditLog_RepairsWorkWithoutTheRegistry(t *testing.T) {
 		}
 		p.start(t, 0, 1, 2)
 		p.await(t, 0, http.StatusOK, "")
-		eventually(t, "the audit log is active", func(context.Context) (active bool, err error) {
+		poll.Value(t, "the audit log is active", patience, func(context.Context) (active bool, err error) {
 			if state := p.nodes[0].Registry().State(); !state.AtLedger6() {
 				err = fmt.Errorf("the node is at sequence %d, and the registry at %d", state.Seq(), p.nodes[2].Registry().State().Seq())
 			}
@@ -47,7 +48,7 @@ func TestAuditLog_RepairsWorkWithoutTheRegistry(t *testing.T) {
 		<-time.After(time.Second)
 		p.start(t, 0, 2)
 		want := []string{"SetOperator requested", "SetOperator applied", "RemoveVoter requested", "RemoveVoter applied", "Drain requested", "Drain applied"}
-		eventually(t, "the events, with the times of their calls", func(context.Context) (got []string, err error) {
+		poll.Value(t, "the events, with the times of their calls", patience, func(context.Context) (got []string, err error) {
 			for e := range p.nodes[2].Registry().State().Events(0) {
 				if e.Actor == "sre" && e.AtMS <= doneMS {
 					got = append(got, e.Action+" "+e.Outcome)

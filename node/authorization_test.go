@@ -20,6 +20,7 @@ import (
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/internal/casino/signing"
 	"github.com/edgereel/edgereel/internal/testkit/loopback"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/gateway"
@@ -114,10 +115,10 @@ func (c *cluster) publicCallers(t *testing.T, ann, bob player) map[string]public
 	}
 
 	trust := edgereelv1connect.NewTrustServiceClient(c.client(0, holder("sre", "admin")))
-	eventually(t, "issue a token", func(ctx context.Context) (*edgereelv1.IssueTokenResponse, error) {
+	poll.Value(t, "issue a token", patience, func(ctx context.Context) (*edgereelv1.IssueTokenResponse, error) {
 		return trust.IssueToken(ctx, &edgereelv1.IssueTokenRequest{Holder: "leaver", Roles: []string{"admin"}, TtlSeconds: 3600})
 	})
-	eventually(t, "revoke it", func(ctx context.Context) (*edgereelv1.RevokeResponse, error) { // the registry's leader may be moving
+	poll.Value(t, "revoke it", patience, func(ctx context.Context) (*edgereelv1.RevokeResponse, error) { // the registry's leader may be moving
 		return trust.Revoke(ctx, &edgereelv1.RevokeRequest{Holder: "leaver"})
 	})
 

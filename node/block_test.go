@@ -13,6 +13,7 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 )
 
 // testBlock blocks a player who plays in two currencies: from then on his tokens are refused
@@ -27,7 +28,7 @@ func (c *cluster) testBlock(t *testing.T) {
 	_, err := ops.OpenWallet(t.Context(), &edgereelv1.OpenWalletRequest{Player: "gus", Currency: "JPY", HomeRegion: "ap-south"})
 	must(t, err)
 	order := &edgereelv1.BlockPlayerRequest{Player: "gus", Key: "case-1", Person: "ann", Reason: "asked for a break"}
-	blocked := eventually(t, "block", func(ctx context.Context) (*edgereelv1.BlockPlayerResponse, error) { return ops.BlockPlayer(ctx, order) })
+	blocked := poll.Value(t, "block", patience, func(ctx context.Context) (*edgereelv1.BlockPlayerResponse, error) { return ops.BlockPlayer(ctx, order) })
 	if len(blocked.GetWallets()) != 2 {
 		t.Fatalf("blocked in %v", blocked)
 	}
@@ -73,7 +74,7 @@ func (c *cluster) checkBarred(t *testing.T, i int) {
 	}
 	told(t, "an ended token at "+c.configs[i].Node, "token_revoked", func() error { return read(t.Context(), false) })
 	// A stale read is that of a replica, which may be a moment behind.
-	eventually(t, "an ended token for a stale read at "+c.configs[i].Node, func(ctx context.Context) (struct{}, error) {
+	poll.Value(t, "an ended token for a stale read at "+c.configs[i].Node, patience, func(ctx context.Context) (struct{}, error) {
 		if err := read(ctx, true); api.DetailOf(err).GetCode() != "token_revoked" {
 			return struct{}{}, fmt.Errorf("told %w", cmp.Or(err, errors.New("his balance")))
 		}

@@ -17,6 +17,7 @@ import (
 	"github.com/edgereel/edgereel/api/token"
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/games"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/wallet"
@@ -46,7 +47,7 @@ func withBrandCluster(t *testing.T, builtIn []games.Game, test func(*testing.T, 
 		sre, err := p.issuer(t, cluster1, 0).Operator("sre", []string{token.RoleAdmin}, time.Hour)
 		must(t, err)
 		c := &brandCluster{p, sre}
-		eventually(t, "a new operator", func(ctx context.Context) (*edgereelv1.SetBrandResponse, error) {
+		poll.Value(t, "a new operator", patience, func(ctx context.Context) (*edgereelv1.SetBrandResponse, error) {
 			return c.brands(0, sre).SetBrand(ctx, &setBrand{Operator: "nova", Create: true, Jurisdiction: new("MT")})
 		})
 		test(t, c)
@@ -66,7 +67,7 @@ func (c *brandCluster) novaToken(t *testing.T) string {
 // awaitProfile waits until both shards and every node's copy of the registry have the same profile, and returns it.
 func (c *brandCluster) awaitProfile(t *testing.T, operator string) *wallet.Operator {
 	t.Helper()
-	return eventually(t, "one profile everywhere", func(context.Context) (want *wallet.Operator, err error) {
+	return poll.Value(t, "one profile everywhere", patience, func(context.Context) (want *wallet.Operator, err error) {
 		want = c.nodes[brandEdge].Registry().State().Operator(operator)
 		for i := range uint32(2) {
 			if held := c.nodes[i].Registry().State().Operator(operator); held.Revision() != want.Revision() {

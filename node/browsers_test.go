@@ -25,6 +25,7 @@ import (
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/internal/cluster/sockets"
 	"github.com/edgereel/edgereel/internal/testkit/loopback"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/transport"
 	"github.com/edgereel/edgereel/transport/play"
@@ -130,7 +131,7 @@ func (c *cluster) testOrigins(t *testing.T) {
 func (c *cluster) testWatch(t *testing.T) {
 	const deposits = 105
 	ops, tries := edgereelv1connect.NewOperatorServiceClient(c.client(0, c.operator)), 0
-	p := eventually(t, "a ledger version with statements", func(ctx context.Context) (player, error) {
+	p := poll.Value(t, "a ledger version with statements", patience, func(ctx context.Context) (player, error) {
 		tries++
 		p := c.newPlayer(t, fmt.Sprint("ida", tries), "eu-west", 0)
 		page, err := ops.GetStatement(ctx, &edgereelv1.GetStatementRequest{Wallet: p.wallet})
@@ -140,7 +141,7 @@ func (c *cluster) testWatch(t *testing.T) {
 		return p, err
 	})
 	for i := range deposits {
-		eventually(t, "deposit", func(ctx context.Context) (*edgereelv1.CashResponse, error) {
+		poll.Value(t, "deposit", patience, func(ctx context.Context) (*edgereelv1.CashResponse, error) {
 			return ops.Deposit(ctx, &edgereelv1.DepositRequest{Wallet: p.wallet, TransactionId: fmt.Sprint("d", i), AmountMinor: 1, Currency: "EUR"})
 		})
 	}
@@ -148,7 +149,7 @@ func (c *cluster) testWatch(t *testing.T) {
 	for i := range 2 {
 		page, err := c.browse(t, i, "")
 		must(t, err)
-		res := eventually(t, "watch", func(ctx context.Context) (*edgereelv1.WatchWalletResponse, error) { return watchOn(ctx, page, p, seq) })
+		res := poll.Value(t, "watch", patience, func(ctx context.Context) (*edgereelv1.WatchWalletResponse, error) { return watchOn(ctx, page, p, seq) })
 		for _, change := range res.GetChanges() {
 			if seq, balance = seq+1, balance+change.GetChangeMinor(); change.GetWalletSeq() != seq || change.GetBalanceMinor() != balance {
 				t.Fatalf("%v, want sequence %d and balance %d", change, seq, balance)
@@ -170,7 +171,7 @@ func (c *cluster) testWatchers(t *testing.T) {
 	told(t, "another's wallet", "wrong_wallet", watch(player{wallet: other.wallet, token: p.token}, 0))
 	told(t, "no sequence", "invalid", watch(p, 1<<64-1))
 	ops := edgereelv1connect.NewOperatorServiceClient(c.client(0, c.operator))
-	eventually(t, "block", func(ctx context.Context) (*edgereelv1.BlockPlayerResponse, error) {
+	poll.Value(t, "block", patience, func(ctx context.Context) (*edgereelv1.BlockPlayerResponse, error) {
 		return ops.BlockPlayer(ctx, &edgereelv1.BlockPlayerRequest{Player: p.name, Key: "case-1", Person: "ann", Reason: "asked for a break"})
 	})
 	told(t, "a blocked player's past", "token_revoked", watch(p, 0))
@@ -190,7 +191,7 @@ func (c *cluster) testModules(t *testing.T) {
 		}
 		if game.GetId() != "harbor-lines" {
 			told(t, game.GetId(), "unknown_blob", func() error { _, err := get(t.Context()); return err })
-		} else if sum := sha256.Sum256(eventually(t, "the open game", get).GetWasm()); !strings.HasSuffix(game.GetDigest(), fmt.Sprintf("%x", sum)) {
+		} else if sum := sha256.Sum256(poll.Value(t, "the open game", patience, get).GetWasm()); !strings.HasSuffix(game.GetDigest(), fmt.Sprintf("%x", sum)) {
 			t.Errorf("got module %x, want %s", sum, game.GetDigest())
 		}
 	}
@@ -238,7 +239,7 @@ func (c *cluster) testWatchesEnd(t *testing.T) {
 	p := c.newPlayer(t, "max", "eu-west", 0)
 	page, err := c.browse(t, 0, "")
 	must(t, err)
-	eventually(t, "watch", func(ctx context.Context) (*edgereelv1.WatchWalletResponse, error) { return watchOn(ctx, page, p, 0) })
+	poll.Value(t, "watch", patience, func(ctx context.Context) (*edgereelv1.WatchWalletResponse, error) { return watchOn(ctx, page, p, 0) })
 	ended := make(chan error, allowed+1)
 	for range allowed + 1 {
 		go func() { _, err := watchOn(t.Context(), page, p, 1000); ended <- err }()

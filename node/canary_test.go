@@ -14,6 +14,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/gamelogic/gate"
 	"github.com/edgereel/edgereel/internal/testkit/loopback"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/node/releases"
@@ -56,7 +57,7 @@ func TestCanary(t *testing.T) {
 	loopback.Simulate(t, func(t *testing.T) {
 		c := newCluster(t)
 		for i := range c.nodes {
-			eventually(t, "the registry is founded", func(context.Context) (bool, error) {
+			poll.Value(t, "the registry is founded", patience, func(context.Context) (bool, error) {
 				if c.nodes[i].Registry().State().Game(canaryGame) == nil {
 					return false, fmt.Errorf("node %d does not know the game", i)
 				}
@@ -82,7 +83,7 @@ func TestCanary(t *testing.T) {
 		}
 		runs := func(what string, follows func(b wallet.GameBuilds) bool) {
 			t.Helper()
-			eventually(t, what, func(context.Context) (bool, error) {
+			poll.Value(t, what, patience, func(context.Context) (bool, error) {
 				for i, n := range c.nodes {
 					for _, s := range c.configs[i].Shards {
 						if b := n.Builds(s.ID, canaryGame); !follows(b) {
@@ -96,7 +97,7 @@ func TestCanary(t *testing.T) {
 		runs("every shard runs the canary", func(b wallet.GameBuilds) bool { return b.Canary != nil && b.Canary.Version == r.Version })
 		c.playCanary(t, r.Module)
 
-		back := eventually(t, "the canary is taken back", func(context.Context) (*registry.Release, error) {
+		back := poll.Value(t, "the canary is taken back", patience, func(context.Context) (*registry.Release, error) {
 			if now := c.nodes[1].Registry().State().Release(canaryGame, r.Version); now.Phase == registry.RolledBack {
 				return now, nil
 			}

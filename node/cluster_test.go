@@ -10,6 +10,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/internal/testkit/loopback"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
@@ -51,7 +52,7 @@ func TestCluster(t *testing.T) {
 // one's gateway, and checks that all replicas agree.
 func (c *cluster) testPlays(t *testing.T, rounds int) {
 	ops := edgereelv1connect.NewOperatorServiceClient(c.client(0, c.operator))
-	opened := eventually(t, "open wallet", func(ctx context.Context) (*edgereelv1.OpenWalletResponse, error) {
+	opened := poll.Value(t, "open wallet", patience, func(ctx context.Context) (*edgereelv1.OpenWalletResponse, error) {
 		return ops.OpenWallet(ctx, &edgereelv1.OpenWalletRequest{Player: "ann", Currency: "EUR", HomeRegion: "us-east"})
 	})
 	id := opened.GetWallet().GetWallet()
@@ -124,7 +125,7 @@ func (c *cluster) verify(t *testing.T) {
 	for i := range c.nodes {
 		audits = append(audits, c.audit(i))
 	}
-	heads := eventually(t, "replicas at one sequence", func(ctx context.Context) ([]*edgereelv1.ShardHead, error) {
+	heads := poll.Value(t, "replicas at one sequence", patience, func(ctx context.Context) ([]*edgereelv1.ShardHead, error) {
 		var common []*edgereelv1.ShardHead
 		for _, a := range audits {
 			res, err := a.GetShards(ctx, &edgereelv1.GetShardsRequest{})
@@ -151,7 +152,7 @@ func (c *cluster) verify(t *testing.T) {
 		}
 		for i, a := range audits {
 			// A node that installed a snapshot fetches the journal's segments in the background.
-			replayed := eventually(t, "replay", func(ctx context.Context) (*edgereelv1.ReplayResponse, error) {
+			replayed := poll.Value(t, "replay", patience, func(ctx context.Context) (*edgereelv1.ReplayResponse, error) {
 				res, err := a.Replay(ctx, &edgereelv1.ReplayRequest{Shard: head.GetShard()})
 				if api.DetailOf(err).GetCode() != "history_missing" {
 					must(t, err)

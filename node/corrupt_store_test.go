@@ -11,6 +11,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/internal/testkit/loopback"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
@@ -23,7 +24,7 @@ func TestNode_CorruptStoreRejoinsRegistry(t *testing.T) {
 		c := newCluster(t)
 		awaitRegistry := func() {
 			t.Helper()
-			eventually(t, "the node follows the registry", func(context.Context) (struct{}, error) {
+			poll.Value(t, "the node follows the registry", patience, func(context.Context) (struct{}, error) {
 				if r := c.status(t, victim).GetRegistry(); r.GetLeader() == "" || r.GetRegistrySeq() == 0 || len(r.GetVoters()) != len(c.nodes) {
 					return struct{}{}, fmt.Errorf("its status is {%v}", r)
 				}
@@ -59,7 +60,7 @@ func TestNode_TwoDamagedAtOnce(t *testing.T) {
 		deposit := func(ctx context.Context, id string) (*edgereelv1.CashResponse, error) {
 			return ops.Deposit(ctx, &edgereelv1.DepositRequest{Wallet: p.wallet, TransactionId: id, AmountMinor: 1, Currency: "EUR"})
 		}
-		before := eventually(t, "a deposit", func(ctx context.Context) (*edgereelv1.CashResponse, error) { return deposit(ctx, "before") })
+		before := poll.Value(t, "a deposit", patience, func(ctx context.Context) (*edgereelv1.CashResponse, error) { return deposit(ctx, "before") })
 		bent := []int{1, 2}
 		whole := map[int][]byte{}
 		for _, i := range bent {
@@ -94,7 +95,7 @@ func TestNode_TwoDamagedAtOnce(t *testing.T) {
 			must(t, os.WriteFile(filepath.Join(data, "node.db"), whole[i], 0o600))
 			c.start(i)
 		}
-		after := eventually(t, "the repeat", func(ctx context.Context) (*edgereelv1.CashResponse, error) { return deposit(ctx, "before") })
+		after := poll.Value(t, "the repeat", patience, func(ctx context.Context) (*edgereelv1.CashResponse, error) { return deposit(ctx, "before") })
 		if !after.GetRepeat() || after.GetBalanceMinor() != before.GetBalanceMinor() {
 			t.Errorf("the deposit was %v, and is %v", before, after)
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/games"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -29,7 +30,7 @@ func TestCurrencies_PlayAndBlockThroughAnEdge(t *testing.T) {
 		open("unknown_currency", "USDT")
 		tether := addCurrency("nova", "USDT", 8, 1e11)
 		returns(t, "wrong_role", own, tether)
-		eventually(t, "a currency", func(ctx context.Context) (*edgereelv1.SetBrandResponse, error) { return admin(ctx, tether) })
+		poll.Value(t, "a currency", patience, func(ctx context.Context) (*edgereelv1.SetBrandResponse, error) { return admin(ctx, tether) })
 		for _, operator := range []string{"nova", "acme"} {
 			returns(t, "invalid", admin, addCurrency(operator, "USDT", 6, 1e9))
 		}

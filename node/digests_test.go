@@ -11,6 +11,7 @@ import (
 	"time"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/node/registry"
 )
 
@@ -22,7 +23,7 @@ func TestDigests_VotersAndEdgesReachTheAuditLog(t *testing.T) {
 		binary := fmt.Sprintf("%x", sha256.Sum256([]byte("certified")))
 		expectRecords := func(node, want int) {
 			t.Helper()
-			eventually(t, "the records", func(context.Context) (got int, err error) {
+			poll.Value(t, "the records", patience, func(context.Context) (got int, err error) {
 				for e := range p.nodes[voter].Registry().State().Events(0) {
 					if e.Action == registry.ActionNodeDigests && e.Node == p.configs[node].Node && strings.HasPrefix(e.About, "binary="+binary) {
 						got++

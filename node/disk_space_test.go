@@ -10,6 +10,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/internal/testkit/loopback"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
@@ -31,9 +32,9 @@ func TestNode_DisksFill(t *testing.T) {
 			}
 			return "", errors.New("nobody leads")
 		}
-		first := eventually(t, "a leader", func(context.Context) (string, error) { return leads() })
+		first := poll.Value(t, "a leader", patience, func(context.Context) (string, error) { return leads() })
 		c.free[c.index(first)].Store(900)
-		eventually(t, "another node leads", func(context.Context) (string, error) {
+		poll.Value(t, "another node leads", patience, func(context.Context) (string, error) {
 			now, err := leads()
 			if err == nil && now == first {
 				err = fmt.Errorf("%s still leads", now)
@@ -46,11 +47,11 @@ func TestNode_DisksFill(t *testing.T) {
 			_, err := ops.Deposit(ctx, &edgereelv1.DepositRequest{Wallet: p.wallet, TransactionId: id, AmountMinor: 1, Currency: "EUR"})
 			return err
 		}
-		eventually(t, "a deposit", func(ctx context.Context) (any, error) { return nil, deposit(ctx, "before") })
+		poll.Value(t, "a deposit", patience, func(ctx context.Context) (any, error) { return nil, deposit(ctx, "before") })
 		// A node that has not looked at its disk yet would take the shard over, and the deposit.
 		c.fillDisks(t, 100)
 		tries := 0
-		eventually(t, "new work is refused", func(ctx context.Context) (any, error) {
+		poll.Value(t, "new work is refused", patience, func(ctx context.Context) (any, error) {
 			tries++
 			err := deposit(ctx, fmt.Sprint("full-", tries))
 			if d := api.DetailOf(err); d.GetCode() != "disk_full" || d.GetEffect() != edgereelv1.Effect_EFFECT_NOT_APPLIED_RETRYABLE {
@@ -63,14 +64,14 @@ func TestNode_DisksFill(t *testing.T) {
 		}
 		askedInVain(t, c, p, func() error { return deposit(t.Context(), fmt.Sprint("full-", tries)) })
 		// One that does not lead, and is not the home, has room again: the shard goes there.
-		full := eventually(t, "a leader", func(context.Context) (string, error) { return leads() })
+		full := poll.Value(t, "a leader", patience, func(context.Context) (string, error) { return leads() })
 		for i, region := range regions() {
 			if i != c.index(full) && region != "us-east" {
 				c.free[i].Store(50_000)
 				break
 			}
 		}
-		eventually(t, "work goes on", func(ctx context.Context) (any, error) { return nil, deposit(ctx, fmt.Sprint("full-", tries)) })
+		poll.Value(t, "work goes on", patience, func(ctx context.Context) (any, error) { return nil, deposit(ctx, fmt.Sprint("full-", tries)) })
 		if now, err := leads(); now == full || err != nil {
 			t.Errorf("%s leads without room, though another has some: %v", now, err)
 		}
@@ -88,7 +89,7 @@ func (c *cluster) fillDisks(t *testing.T, freeMiB uint64) {
 	for i := range c.free {
 		c.free[i].Store(freeMiB)
 	}
-	eventually(t, "all know that all disks are short", func(context.Context) (any, error) {
+	poll.Value(t, "all know that all disks are short", patience, func(context.Context) (any, error) {
 		for i, n := range c.nodes {
 			if short := n.ShortDisks(); short < len(c.nodes) {
 				return nil, fmt.Errorf("node %d knows of %d", i, short)
@@ -106,11 +107,11 @@ func askedInVain(t *testing.T, c *cluster, p player, deposit func() error) {
 		_, err := ops.GetWallet(t.Context(), &edgereelv1.OperatorGetWalletRequest{Wallet: p.wallet})
 		return err
 	}
-	eventually(t, "a wallet is read on the reserve", func(context.Context) (any, error) { return nil, read() })
+	poll.Value(t, "a wallet is read on the reserve", patience, func(context.Context) (any, error) { return nil, read() })
 	for i := range c.free {
 		c.free[i].Store(10)
 	}
-	eventually(t, "refusals leave the log as it is", func(ctx context.Context) (*edgereelv1.ShardStatus, error) {
+	poll.Value(t, "refusals leave the log as it is", patience, func(ctx context.Context) (*edgereelv1.ShardStatus, error) {
 		before, err := c.standsAt(ctx, 0, 2)
 		if err != nil {
 			return nil, err
@@ -128,7 +129,7 @@ func askedInVain(t *testing.T, c *cluster, p player, deposit func() error) {
 		}
 		return after, err
 	})
-	eventually(t, "a player is blocked all the same", func(ctx context.Context) (*edgereelv1.BlockPlayerResponse, error) {
+	poll.Value(t, "a player is blocked all the same", patience, func(ctx context.Context) (*edgereelv1.BlockPlayerResponse, error) {
 		return ops.BlockPlayer(ctx, &edgereelv1.BlockPlayerRequest{Player: "bob", Key: "k", Person: "Ben", Reason: "asked for it"})
 	})
 }
@@ -144,7 +145,7 @@ func TestNode_ReplacedWhileDisksAreShort(t *testing.T) {
 		must(t, c.nodes[gone].Close())
 		ops := edgereelv1connect.NewClusterServiceClient(c.client(0, c.operator))
 		for _, shard := range []uint32{0, 1} {
-			eventually(t, "the node leaves", func(ctx context.Context) (any, error) {
+			poll.Value(t, "the node leaves", patience, func(ctx context.Context) (any, error) {
 				return ops.RemoveVoter(ctx, &edgereelv1.RemoveVoterRequest{Shard: shard, Node: c.configs[gone].Node})
 			})
 		}

@@ -10,6 +10,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/gamelogic/meter"
 	"github.com/edgereel/edgereel/internal/testkit/loopback"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/registry"
 )
@@ -24,7 +25,7 @@ func TestMoveRelease_ModuleNotSpread(t *testing.T) {
 	}
 	loopback.Simulate(t, func(t *testing.T) {
 		c := newCluster(t)
-		first := eventually(t, "the registry is founded", func(context.Context) (*registry.Release, error) {
+		first := poll.Value(t, "the registry is founded", patience, func(context.Context) (*registry.Release, error) {
 			list := c.nodes[0].Registry().State().Releases(releaseGame)
 			if len(list) == 0 {
 				return nil, errors.New("it is not")

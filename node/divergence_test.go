@@ -17,6 +17,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/internal/testkit/loopback"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
@@ -53,7 +54,7 @@ func (c *cluster) standsAt(ctx context.Context, node int, shard uint32) (*edgere
 // first election, and leads until it has sent the shard home.
 func (c *cluster) awaitFollowing(t *testing.T, node int, shard uint32) {
 	t.Helper()
-	eventually(t, "another node leads", func(ctx context.Context) (struct{}, error) {
+	poll.Value(t, "another node leads", patience, func(ctx context.Context) (struct{}, error) {
 		s, err := c.standsAt(ctx, node, shard)
 		if err == nil && (s.GetLeader() == "" || s.GetLeader() == c.configs[node].Node) {
 			err = fmt.Errorf("%q leads", s.GetLeader())
@@ -100,14 +101,14 @@ func replicaDiffers(t *testing.T, damaged bool) {
 	ops := edgereelv1connect.NewOperatorServiceClient(c.client(0, c.operator))
 	deposit := func(id string) {
 		t.Helper()
-		eventually(t, "deposit "+id, func(ctx context.Context) (struct{}, error) {
+		poll.Value(t, "deposit "+id, patience, func(ctx context.Context) (struct{}, error) {
 			_, err := ops.Deposit(ctx, &edgereelv1.DepositRequest{Wallet: p.wallet, TransactionId: id, AmountMinor: 1, Currency: "EUR"})
 			return struct{}{}, err
 		})
 	}
 	deposit("as-committed")
 	deposit("after")
-	eventually(t, "the replica that differs has stopped", func(ctx context.Context) (struct{}, error) {
+	poll.Value(t, "the replica that differs has stopped", patience, func(ctx context.Context) (struct{}, error) {
 		s, err := c.standsAt(ctx, differing, shard)
 		if err == nil && !strings.Contains(s.GetTrouble(), "restarts automatically") {
 			err = fmt.Errorf("trouble %q", s.GetTrouble())
@@ -132,7 +133,7 @@ func replicaDiffers(t *testing.T, damaged bool) {
 	if damaged {
 		breakNodeFile(t, filepath.Join(c.configs[differing].Data, "node.db"))
 		c.start(differing)
-		eventually(t, "the copy with the old journal has stopped", func(context.Context) (struct{}, error) {
+		poll.Value(t, "the copy with the old journal has stopped", patience, func(context.Context) (struct{}, error) {
 			if c.nodes[differing].Err() == nil {
 				return struct{}{}, errors.New("it goes on")
 			}
@@ -142,7 +143,7 @@ func replicaDiffers(t *testing.T, damaged bool) {
 		_ = c.nodes[differing].Close()
 	}
 	c.start(differing)
-	eventually(t, "the fresh copy votes", func(ctx context.Context) (struct{}, error) {
+	poll.Value(t, "the fresh copy votes", patience, func(ctx context.Context) (struct{}, error) {
 		s, err := c.standsAt(ctx, differing, shard)
 		if err == nil && (s.GetTrouble() != "" || len(s.GetVoters()) != 3 || s.GetShardSeq() == 0) {
 			err = fmt.Errorf("it stands at %v", s)
@@ -189,12 +190,12 @@ func TestReplicaStandsStill(t *testing.T) {
 		// The watchdog does not see this disk hang, so a leader on it would stay one.
 		c.awaitFollowing(t, still, shard)
 		ops := edgereelv1connect.NewOperatorServiceClient(c.client(0, c.operator))
-		eventually(t, "deposit", func(ctx context.Context) (*edgereelv1.CashResponse, error) {
+		poll.Value(t, "deposit", patience, func(ctx context.Context) (*edgereelv1.CashResponse, error) {
 			return ops.Deposit(ctx, &edgereelv1.DepositRequest{Wallet: p.wallet, TransactionId: "stuck", AmountMinor: 1, Currency: "EUR"})
 		})
 		await := func(stands bool, logged string) {
 			t.Helper()
-			eventually(t, logged, func(ctx context.Context) (*edgereelv1.ShardStatus, error) {
+			poll.Value(t, logged, patience, func(ctx context.Context) (*edgereelv1.ShardStatus, error) {
 				s, err := c.standsAt(ctx, still, shard)
 				behind := c.scrape(t, still)[`edgereel_replica_still_operations{shard="1"}`]
 				if err == nil && (strings.Contains(s.GetTrouble(), "stalled") != stands || (behind > 0) != stands || !strings.Contains(c.logs[still].String(), logged)) {
@@ -236,7 +237,7 @@ func TestReplicaDiffers_RestartWaitsForAnUnhealthyVoter(t *testing.T) {
 		ann, ben := c.newPlayer(t, "ann", "eu-west", 5000), c.newPlayer(t, "ben", "us-east", 5000)
 		ops := edgereelv1connect.NewOperatorServiceClient(c.client(0, c.operator))
 		deposit := func(wallet, id string) {
-			eventually(t, "deposit "+id, func(ctx context.Context) (any, error) {
+			poll.Value(t, "deposit "+id, patience, func(ctx context.Context) (any, error) {
 				return ops.Deposit(ctx, &edgereelv1.DepositRequest{Wallet: wallet, TransactionId: id, AmountMinor: 1, Currency: "EUR"})
 			})
 		}

@@ -6,6 +6,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 )
 
 // followToHead reads a node's change feed. It counts the events by kind, the gaps by range,
@@ -42,7 +43,7 @@ func (c *cluster) followToHead(ctx context.Context, i int, after *edgereelv1.Cur
 // awaitFeed waits until a node's feed has the given counts after a cursor, and returns its end.
 func (c *cluster) awaitFeed(i int, after *edgereelv1.Cursor, want map[string]int) *edgereelv1.Cursor {
 	c.t.Helper()
-	return eventually(c.t, "follow the feed", func(ctx context.Context) (*edgereelv1.Cursor, error) {
+	return poll.Value(c.t, "follow the feed", patience, func(ctx context.Context) (*edgereelv1.Cursor, error) {
 		got, end, err := c.followToHead(ctx, i, after)
 		for kind, n := range want {
 			if err == nil && got[kind] != n {

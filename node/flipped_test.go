@@ -15,6 +15,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/internal/testkit/loopback"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
@@ -37,7 +38,7 @@ func TestNode_FlippedByte(t *testing.T) {
 			ops := edgereelv1connect.NewOperatorServiceClient(c.client(0, c.operator))
 			for range 70 { // the others' logs keep 20 entries
 				paid++
-				eventually(t, "deposit", func(ctx context.Context) (struct{}, error) {
+				poll.Value(t, "deposit", patience, func(ctx context.Context) (struct{}, error) {
 					_, err := ops.Deposit(ctx, &edgereelv1.DepositRequest{Wallet: p.wallet, TransactionId: fmt.Sprint("more-", paid), AmountMinor: 1, Currency: "EUR"})
 					return struct{}{}, err
 				})
@@ -56,7 +57,7 @@ func TestNode_FlippedByte(t *testing.T) {
 				pay()
 				c.start(bent)
 				t.Log("turned a byte of", file)
-				eventually(t, "all replicas of the node take part", func(ctx context.Context) (struct{}, error) {
+				poll.Value(t, "all replicas of the node take part", patience, func(ctx context.Context) (struct{}, error) {
 					return struct{}{}, c.takesPart(ctx, bent)
 				})
 				c.verify(t)

@@ -20,7 +20,6 @@ import (
 	"go.opentelemetry.io/otel/sdk/trace/tracetest"
 	"go.uber.org/goleak"
 
-	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/api/token"
@@ -28,6 +27,7 @@ import (
 	"github.com/edgereel/edgereel/internal/cluster/sockets"
 	"github.com/edgereel/edgereel/internal/testkit/loopback"
 	"github.com/edgereel/edgereel/internal/testkit/nodes"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
@@ -246,7 +246,7 @@ func (c *cluster) sendLeadersHome() {
 		if !slices.Contains(shard.Voters, home) {
 			continue
 		}
-		eventually(c.t, "leadership at home", func(ctx context.Context) (any, error) {
+		poll.Value(c.t, "leadership at home", patience, func(ctx context.Context) (any, error) {
 			for _, voter := range shard.Voters {
 				if group := c.nodes[c.index(voter)].Group(shard.ID); voter != home && group.Leads() {
 					return nil, errors.Join(fmt.Errorf("%s leads shard %d", voter, shard.ID), group.GiveTo(ctx, home))
@@ -320,30 +320,8 @@ func (b bearer) RoundTrip(r *http.Request) (*http.Response, error) {
 	return b.next.RoundTrip(r)
 }
 
-// eventually repeats a call until it succeeds or the test's patience ends.
-func eventually[T any](t *testing.T, what string, call func(context.Context) (T, error)) T {
-	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
-	defer cancel()
-	tick := time.NewTicker(20 * time.Millisecond)
-	defer tick.Stop()
-	var why error
-	for {
-		res, err := call(ctx)
-		if err == nil {
-			return res
-		}
-		// A call that the end of the wait cut short says nothing of the cause.
-		if why == nil || ctx.Err() == nil {
-			why = err
-		}
-		select {
-		case <-ctx.Done():
-			t.Fatalf("%s: %v (%v)", what, why, api.DetailOf(why))
-		case <-tick.C:
-		}
-	}
-}
+// patience is how the tests wait for a call to succeed.
+var patience = poll.Schedule{Limit: 30 * time.Second, Interval: 20 * time.Millisecond}
 
 // player is a funded wallet and its owner's token.
 type player struct{ name, wallet, token string }
@@ -357,7 +335,7 @@ func (c *cluster) newPlayer(t *testing.T, name, home string, balanceMinor int64)
 func (c *cluster) newPlayerAt(t *testing.T, node int, name, home string, balanceMinor int64) player {
 	t.Helper()
 	ops := edgereelv1connect.NewOperatorServiceClient(c.client(node, c.operator))
-	opened := eventually(t, "open wallet", func(ctx context.Context) (*edgereelv1.OpenWalletResponse, error) {
+	opened := poll.Value(t, "open wallet", patience, func(ctx context.Context) (*edgereelv1.OpenWalletResponse, error) {
 		return ops.OpenWallet(ctx, &edgereelv1.OpenWalletRequest{Player: name, Currency: "EUR", HomeRegion: home})
 	})
 	p := player{name: name, wallet: opened.GetWallet().GetWallet()}

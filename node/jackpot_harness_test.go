@@ -18,6 +18,7 @@ import (
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/games"
 	"github.com/edgereel/edgereel/internal/casino/sandbox"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/pools"
 	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
@@ -133,15 +134,12 @@ func (c *potCluster) list(brand string) *edgereelv1.ListJackpotsResponse {
 // until waits for a condition, and prints the last value if it is never met.
 func (c *potCluster) until(what string, met func() (any, bool)) {
 	c.Helper()
-	for began := time.Now(); ; <-time.After(200 * time.Millisecond) {
-		got, ok := met()
-		if ok {
-			return
+	poll.Schedule{Limit: time.Minute, Interval: 200 * time.Millisecond}.NoError(c.T, what, func() error {
+		if got, ok := met(); !ok {
+			return fmt.Errorf("got %v", got)
 		}
-		if time.Since(began) > time.Minute {
-			c.Fatalf("waiting for %s: got %v", what, got)
-		}
-	}
+		return nil
+	})
 }
 
 // awaitAccount waits until acme's first pot has the given sums, and no claim is left.

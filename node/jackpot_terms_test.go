@@ -14,6 +14,7 @@ import (
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/gamelogic/gate"
 	"github.com/edgereel/edgereel/internal/testkit/loopback"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/pools"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node"
@@ -31,7 +32,7 @@ func TestJackpotTerms_BestPlayStaysWithinTheStake(t *testing.T) {
 		}
 		// Ember Vault's buy declares 95.9%, but its best strategy returns 96.7%.
 		pool := pools.Rare("gold", "harbor-lines", releaseGame)
-		eventually(t, "ledger version 8", func(ctx context.Context) (*edgereelv1.SetBrandResponse, error) { return set(ctx, pools.Set(pool)) })
+		poll.Value(t, "ledger version 8", patience, func(ctx context.Context) (*edgereelv1.SetBrandResponse, error) { return set(ctx, pools.Set(pool)) })
 		pool.Tiers[0].RatePpm = 34_000
 		if _, err := set(t.Context(), pools.Set(pool)); !strings.Contains(fmt.Sprint(err), "ember-vault@1.0.0 returns up to 100.0792%") {
 			t.Fatalf("the pool got %v", err)
@@ -109,7 +110,7 @@ func (c launchCluster) testJackpotTerms(t *testing.T) {
 	expect := func(p player, inPool bool) {
 		t.Helper()
 		want := map[bool]string{false: "0.958113698171", true: "0.968113698171"}[inPool]
-		eventually(t, "the RTP and the rules follow the pool", func(ctx context.Context) (bool, error) {
+		poll.Value(t, "the RTP and the rules follow the pool", patience, func(ctx context.Context) (bool, error) {
 			game := retried(t, c.plays(launchEdge, p).ListGames, &edgereelv1.ListGamesRequest{}).GetGames()[0]
 			rules, err := edgereelv1connect.NewLobbyServiceClient(c.client(launchEdge, p.token)).GetRules(ctx, &edgereelv1.GetRulesRequest{Digest: game.GetDigest()})
 			if game.GetRtp() != want || game.GetModes()[0].GetRtp() != want || strings.Contains(rules.GetRulesJson(), "It adds 1% ") != inPool {

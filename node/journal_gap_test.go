@@ -14,6 +14,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/internal/testkit/loopback"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/wallet"
@@ -89,7 +90,7 @@ func TestNode_JournalBehindGap(t *testing.T) {
 				p := c.newPlayer(t, "ann", "us-east", 0)
 				ops := edgereelv1connect.NewOperatorServiceClient(c.client(0, c.operator))
 				deposit := func(id string) int64 {
-					return eventually(t, "deposit "+id, func(ctx context.Context) (*edgereelv1.CashResponse, error) {
+					return poll.Value(t, "deposit "+id, patience, func(ctx context.Context) (*edgereelv1.CashResponse, error) {
 						return ops.Deposit(ctx, &edgereelv1.DepositRequest{Wallet: p.wallet, TransactionId: id, AmountMinor: 1, Currency: "EUR"})
 					}).GetBalanceMinor()
 				}
@@ -117,7 +118,7 @@ func TestNode_JournalBehindGap(t *testing.T) {
 					}
 				}
 				if tc.stops {
-					eventually(t, "the node stops and says what to do", func(context.Context) (struct{}, error) {
+					poll.Value(t, "the node stops and says what to do", patience, func(context.Context) (struct{}, error) {
 						if said := fmt.Sprint(c.nodes[2].Err()); !strings.Contains(said, "do not upgrade any other node") {
 							return struct{}{}, errors.New(said)
 						}

@@ -13,6 +13,7 @@ import (
 	"testing/fstest"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/web/frontend"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -20,7 +21,7 @@ import (
 // getPage requests a URL from one node, as a load balancer would, until it has the status.
 func (c launchCluster) getPage(t *testing.T, node int, url string, status int) (body, policy string) {
 	t.Helper()
-	body = eventually(t, url, func(ctx context.Context) (string, error) {
+	body = poll.Value(t, url, patience, func(ctx context.Context) (string, error) {
 		req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 		must(t, err)
 		req.URL.Host = c.configs[node].Browser.Address
@@ -62,7 +63,7 @@ func (c launchCluster) testFrontEnds(t *testing.T) {
 	}
 	awaitPage := func(p player, want string) {
 		t.Helper()
-		eventually(t, "the page "+want, func(context.Context) (page string, err error) {
+		poll.Value(t, "the page "+want, patience, func(context.Context) (page string, err error) {
 			if page, _ = c.launch(t, c.operator, realLaunch(p.name, releaseGame)); page != want {
 				err = fmt.Errorf("got %s", page)
 			}

@@ -10,6 +10,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/api/token"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/pools"
 )
 
@@ -29,7 +30,7 @@ func (c launchCluster) testLanguages(t *testing.T) {
 	lobby := edgereelv1connect.NewLobbyServiceClient(c.client(launchEdge, p.token))
 	pageReads := func(want string) {
 		t.Helper()
-		eventually(t, "the page reads "+want, func(ctx context.Context) (bool, error) {
+		poll.Value(t, "the page reads "+want, patience, func(ctx context.Context) (bool, error) {
 			res, err := lobby.GetRules(ctx, &edgereelv1.GetRulesRequest{Language: "pt-BR", PageTexts: true})
 			if got := strings.Join(res.GetLanguageFiles(), ""); err == nil && got != want {
 				err = fmt.Errorf("got %s", got)
@@ -76,7 +77,7 @@ func (c launchCluster) testLanguages(t *testing.T) {
 
 	c.setBrand(t, pools.Set(pools.Rare("euros", launchGame)))
 	digest := retried(t, c.launches(launchEdge, p.token).Renew, &edgereelv1.RenewRequest{}).GetAccess().GetModuleDigest()
-	eventually(t, "the terms are translated", func(ctx context.Context) (bool, error) {
+	poll.Value(t, "the terms are translated", patience, func(ctx context.Context) (bool, error) {
 		rules, err := lobby.GetRules(ctx, &edgereelv1.GetRulesRequest{Digest: digest, Language: "pt-BR"})
 		if err == nil && !strings.Contains(rules.GetRulesJson(), "Acumulado") {
 			err = fmt.Errorf("got %s", rules)

@@ -16,6 +16,7 @@ import (
 	"github.com/edgereel/edgereel/api/token"
 	"github.com/edgereel/edgereel/internal/casino/gamerules"
 	"github.com/edgereel/edgereel/internal/testkit/loopback"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/internal/web/frontend"
 	"github.com/edgereel/edgereel/node/registry"
@@ -98,7 +99,7 @@ func (c launchCluster) revise(t *testing.T, text string) []byte {
 func (c launchCluster) expectRevision(t *testing.T, p player, version, page string) {
 	t.Helper()
 	for node := range c.configs {
-		eventually(t, version, func(ctx context.Context) (bool, error) {
+		poll.Value(t, version, patience, func(ctx context.Context) (bool, error) {
 			access := retried(t, c.launches(node, p.token).Renew, &edgereelv1.RenewRequest{}).GetAccess()
 			rules, err := edgereelv1connect.NewLobbyServiceClient(c.client(node, p.token)).GetRules(ctx, &edgereelv1.GetRulesRequest{Digest: access.GetModuleDigest()})
 			if err == nil && (access.GetRevision() != version || access.GetPageUrl() != page || !strings.Contains(rules.GetRulesJson(), version)) {

@@ -19,6 +19,7 @@ import (
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/api/token"
 	"github.com/edgereel/edgereel/internal/testkit/loopback"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/internal/cluster/clustertime"
@@ -83,7 +84,7 @@ func (c launchCluster) setBrand(t *testing.T, req *edgereelv1.SetBrandRequest) {
 
 func retried[Req, Res any](t *testing.T, call func(context.Context, Req) (Res, error), req Req) Res {
 	t.Helper()
-	return eventually(t, fmt.Sprintf("%T", req), func(ctx context.Context) (Res, error) { return call(ctx, req) })
+	return poll.Value(t, fmt.Sprintf("%T", req), patience, func(ctx context.Context) (Res, error) { return call(ctx, req) })
 }
 
 func (c launchCluster) launches(node int, bearer string) edgereelv1connect.LaunchServiceClient {

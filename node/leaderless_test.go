@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/edgereel/edgereel/internal/testkit/loopback"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
@@ -18,7 +19,7 @@ func TestLog_LostQuorum(t *testing.T) {
 		const lost, back = "shards have no leader", "every shard has a leader again"
 		c := newCluster(t)
 		for shard := range uint32(3) {
-			eventually(t, "a leader", func(ctx context.Context) (struct{}, error) {
+			poll.Value(t, "a leader", patience, func(ctx context.Context) (struct{}, error) {
 				s, err := c.standsAt(ctx, 0, shard+1)
 				if err == nil && s.GetLeader() == "" {
 					err = errors.New("nobody leads")
@@ -30,7 +31,7 @@ func TestLog_LostQuorum(t *testing.T) {
 		must(t, c.nodes[2].Close())
 		await := func(from int, words string, times int) (since string) {
 			t.Helper()
-			return eventually(t, words, func(context.Context) (string, error) {
+			return poll.Value(t, words, patience, func(context.Context) (string, error) {
 				if since = c.logs[0].String()[from:]; strings.Count(since, words) < times {
 					return "", errors.New("not in the log yet")
 				}

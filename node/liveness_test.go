@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/consensus"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -37,7 +38,7 @@ func TestLiveness_FailsWhileTheApplyLoopIsStalled(t *testing.T) {
 	defer reads.Wait()
 	// A reader that keeps the shard's lock blocks the next entry.
 	c.nodes[follower].Group(shard).View(func(*wallet.Shard) {
-		eventually(t, "the probe fails", func(ctx context.Context) (struct{}, error) {
+		poll.Value(t, "the probe fails", patience, func(ctx context.Context) (struct{}, error) {
 			for _, n := range c.nodes { // only the leader accepts it
 				reads.Go(func() { _, _ = n.Group(shard).Submit(t.Context(), consensus.Propose(wallet.ID{1}, &wallet.Read{})) })
 			}
@@ -45,5 +46,5 @@ func TestLiveness_FailsWhileTheApplyLoopIsStalled(t *testing.T) {
 			return probe(ctx, http.StatusServiceUnavailable, `"shard 1","reason":"the apply loop has been stalled`)
 		})
 	})
-	eventually(t, "the probe passes again", func(ctx context.Context) (struct{}, error) { return probe(ctx, http.StatusOK, `"ok"`) })
+	poll.Value(t, "the probe passes again", patience, func(ctx context.Context) (struct{}, error) { return probe(ctx, http.StatusOK, `"ok"`) })
 }

@@ -12,6 +12,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/internal/testkit/loopback"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
@@ -45,7 +46,7 @@ func (h *historyRun) depositMore(n int) {
 	h.t.Helper()
 	for range n {
 		h.deposits++
-		res := eventually(h.t, "deposit", func(ctx context.Context) (*edgereelv1.CashResponse, error) { return h.deposit(ctx, h.deposits) })
+		res := poll.Value(h.t, "deposit", patience, func(ctx context.Context) (*edgereelv1.CashResponse, error) { return h.deposit(ctx, h.deposits) })
 		if res.GetBalanceMinor() != int64(h.deposits) {
 			h.t.Fatalf("the balance is %d after %d deposits", res.GetBalanceMinor(), h.deposits)
 		}
@@ -70,7 +71,7 @@ func (h *historyRun) restartWithoutJournal(i int) {
 func (h *historyRun) await(i int, what string, done func(*edgereelv1.ShardStatus) bool) {
 	h.t.Helper()
 	seq := h.nodes[0].Group(2).Status().Head.Seq
-	eventually(h.t, fmt.Sprintf("node %d %s", i, what), func(ctx context.Context) (any, error) {
+	poll.Value(h.t, fmt.Sprintf("node %d %s", i, what), patience, func(ctx context.Context) (any, error) {
 		s, err := h.standsAt(ctx, i, 2)
 		if err == nil && (s.GetShardSeq() < seq || s.GetTrouble() != "" || !done(s)) {
 			err = fmt.Errorf("status %v", s)
@@ -81,7 +82,7 @@ func (h *historyRun) await(i int, what string, done func(*edgereelv1.ShardStatus
 
 func (h *historyRun) awaitError(prefix, text string, call func(context.Context) error) {
 	h.t.Helper()
-	eventually(h.t, prefix+" with "+text, func(ctx context.Context) (any, error) {
+	poll.Value(h.t, prefix+" with "+text, patience, func(ctx context.Context) (any, error) {
 		err := call(ctx)
 		if err == nil {
 			h.t.Fatalf("the call succeeded, want %s", prefix)
@@ -149,7 +150,7 @@ func TestLostHistory_CostsOnlyItsRecords(t *testing.T) {
 		h.awaitError("not_applied: not_lost", "whole segments", h.writeOff(2, 32, "misaligned"))
 		h.awaitError("not_applied: not_lost", "33 to 64", h.writeOff(1, 64, "too much"))
 		for range 2 {
-			eventually(t, "write off", func(ctx context.Context) (any, error) { return nil, h.writeOff(1, 32, "bad sector")(ctx) })
+			poll.Value(t, "write off", patience, func(ctx context.Context) (any, error) { return nil, h.writeOff(1, 32, "bad sector")(ctx) })
 		}
 		h.restartWithoutJournal(2)
 		h.checkWrittenOff(t)
@@ -169,7 +170,7 @@ func TestLostHistory_CostsOnlyItsRecords(t *testing.T) {
 		must(t, os.WriteFile(filepath.Join(h.journalDir(0), fmt.Sprintf("%020d.seg", 1)), intact, 0o600))
 		must(t, h.nodes[0].Close())
 		h.start(0)
-		eventually(t, "a copy that turns up is used", func(ctx context.Context) (any, error) { return nil, h.retryFirst(ctx) })
+		poll.Value(t, "a copy that turns up is used", patience, func(ctx context.Context) (any, error) { return nil, h.retryFirst(ctx) })
 		h.depositMore(1)
 	})
 }
@@ -215,7 +216,7 @@ func TestLostHistory_LastCopyIsNotRemoved(t *testing.T) {
 			h.restartWithoutJournal(i)
 		}
 		admin, leaving := edgereelv1connect.NewClusterServiceClient(h.client(0, h.operator)), h.configs[2].Node
-		eventually(t, "drain", func(ctx context.Context) (any, error) {
+		poll.Value(t, "drain", patience, func(ctx context.Context) (any, error) {
 			return admin.Drain(ctx, &edgereelv1.DrainRequest{Node: leaving})
 		})
 		h.depositMore(1)
@@ -228,9 +229,9 @@ func TestLostHistory_LastCopyIsNotRemoved(t *testing.T) {
 		h.awaitError("not_applied: not_lost", "intact copy", h.writeOff(1, 32, "by mistake"))
 		h.free[0].Store(50_000)
 		h.free[1].Store(50_000)
-		eventually(t, "remove the voter", func(ctx context.Context) (any, error) { return nil, remove(ctx) })
+		poll.Value(t, "remove the voter", patience, func(ctx context.Context) (any, error) { return nil, remove(ctx) })
 		must(t, h.nodes[2].Close())
-		eventually(t, "retry", func(ctx context.Context) (any, error) { return nil, h.retryFirst(ctx) })
+		poll.Value(t, "retry", patience, func(ctx context.Context) (any, error) { return nil, h.retryFirst(ctx) })
 		h.depositMore(1)
 	})
 }

@@ -22,6 +22,7 @@ import (
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/api/token"
 	"github.com/edgereel/edgereel/internal/cluster/keystore"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/internal/cluster/members"
 	"github.com/edgereel/edgereel/node/internal/mesh/access"
@@ -190,7 +191,7 @@ func TestEdge_HasNoMoreRightsThanItsCallers(t *testing.T) {
 		// An honest edge serves multi-step calls, wallet calls and long polls.
 		operator := edgereelv1connect.NewOperatorServiceClient(p.publicClient(1, acme))
 		open := func(player string) string {
-			return eventually(t, "open a wallet", func(ctx context.Context) (*edgereelv1.OpenWalletResponse, error) {
+			return poll.Value(t, "open a wallet", patience, func(ctx context.Context) (*edgereelv1.OpenWalletResponse, error) {
 				return operator.OpenWallet(ctx, &edgereelv1.OpenWalletRequest{Player: player, Currency: "EUR", HomeRegion: "eu-west"})
 			}).GetWallet().GetWallet()
 		}
@@ -298,7 +299,7 @@ func TestEdge_GainsNothingByGossip(t *testing.T) {
 		must(t, gossip.UpdateMeta(func(s *membership.Status) { s.Leads, s.Keeps = []uint32{1}, []uint32{1} }))
 		for i, n := range p.nodes[:2] {
 			roster := n.Roster()
-			eventually(t, "the claim spreads", func(context.Context) (any, error) {
+			poll.Value(t, "the claim spreads", patience, func(context.Context) (any, error) {
 				if m, _ := roster.Gossip.Member(name); m.State != membership.StateAlive || len(m.Leads) == 0 {
 					return nil, fmt.Errorf("node %d has %+v", i, m)
 				}

@@ -14,6 +14,7 @@ import (
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/internal/casino/brandfile"
 	"github.com/edgereel/edgereel/internal/testkit/loopback"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
@@ -30,14 +31,14 @@ func TestBrands_PinAndOneGameAtATime(t *testing.T) {
 		}
 		profile, err := brandfile.ReadProfile(strings.NewReader("{name: one, game_switch_ms: 10000}"))
 		must(t, err)
-		eventually(t, "ledger version 8", func(ctx context.Context) (*edgereelv1.SetBrandResponse, error) {
+		poll.Value(t, "ledger version 8", patience, func(ctx context.Context) (*edgereelv1.SetBrandResponse, error) {
 			return set(ctx, &setBrand{Operator: "acme", Profile: profile})
 		})
 		p := c.newPlayer(t, "vera", "eu-west", 10_000_000)
 		session, first := c.openSession(t, p, releaseGame, "k"), c.nodes[0].Registry().State().Releases(releaseGame)[0]
 		expectListed := func(version string, enabled bool) {
 			t.Helper()
-			eventually(t, "the lobby follows", func(ctx context.Context) (bool, error) {
+			poll.Value(t, "the lobby follows", patience, func(ctx context.Context) (bool, error) {
 				res, err := c.plays(2, p).ListGames(ctx, &edgereelv1.ListGamesRequest{})
 				if err == nil && !slices.ContainsFunc(res.GetGames(), func(g *edgereelv1.Game) bool {
 					return g.GetId() == releaseGame && g.GetVersion() == version && g.GetEnabled() == enabled

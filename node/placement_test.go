@@ -17,6 +17,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/internal/testkit/loopback"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
@@ -164,7 +165,7 @@ func TestPlacement_EdgeThatDiffers(t *testing.T) {
 			edge := c.startEdge(t, name, spoil)
 			ops := edgereelv1connect.NewOperatorServiceClient(c.client(edge, c.operator))
 			for _, p := range players {
-				got := eventually(t, "an answer", func(ctx context.Context) (*edgereelv1.OpenWalletResponse, error) {
+				got := poll.Value(t, "an answer", patience, func(ctx context.Context) (*edgereelv1.OpenWalletResponse, error) {
 					return ops.OpenWallet(ctx, &edgereelv1.OpenWalletRequest{Player: p.name, Currency: "EUR", HomeRegion: "eu-west"})
 				}).GetWallet()
 				if got.GetWallet() != p.wallet || got.GetBalanceMinor() != 1000 {
@@ -187,7 +188,7 @@ func TestPlacement_EdgeThatLacksAShard(t *testing.T) {
 		wrong := edgereelv1connect.NewOperatorServiceClient(c.client(edge, c.operator))
 		// answer waits until the edge has reached a leader.
 		answer := func(call func(context.Context) error) (err error) {
-			eventually(t, "an answer", func(ctx context.Context) (any, error) {
+			poll.Value(t, "an answer", patience, func(ctx context.Context) (any, error) {
 				if err = call(ctx); api.Transient(api.DetailOf(err).GetCode()) {
 					return nil, err
 				}
@@ -198,13 +199,13 @@ func TestPlacement_EdgeThatLacksAShard(t *testing.T) {
 		for _, region := range regions() {
 			p := c.newPlayer(t, "in-"+region, region, 1000)
 			deposit := &edgereelv1.DepositRequest{Wallet: p.wallet, TransactionId: "twice", AmountMinor: 5, Currency: "EUR"}
-			eventually(t, "a deposit", func(ctx context.Context) (*edgereelv1.CashResponse, error) { return right.Deposit(ctx, deposit) })
+			poll.Value(t, "a deposit", patience, func(ctx context.Context) (*edgereelv1.CashResponse, error) { return right.Deposit(ctx, deposit) })
 
 			err := answer(func(ctx context.Context) error { _, err := wrong.Deposit(ctx, deposit); return err })
 			if d := api.DetailOf(err); d.GetCode() != "not_here" || d.GetEffect() != edgereelv1.Effect_EFFECT_NOT_APPLIED_RETRYABLE {
 				t.Errorf("the repeat of a deposit in %s is told %v (%v)", region, err, d)
 			}
-			blocked := eventually(t, "a block", func(ctx context.Context) (*edgereelv1.BlockPlayerResponse, error) {
+			blocked := poll.Value(t, "a block", patience, func(ctx context.Context) (*edgereelv1.BlockPlayerResponse, error) {
 				return wrong.BlockPlayer(ctx, &edgereelv1.BlockPlayerRequest{Player: p.name, Key: "case-" + p.name, Person: "ann", Reason: "asked for a break"})
 			}).GetWallets()
 			if len(blocked) != 1 || blocked[0].GetWallet().GetWallet() != p.wallet || blocked[0].GetBlock() == nil {

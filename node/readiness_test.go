@@ -14,6 +14,7 @@ import (
 
 	"github.com/edgereel/edgereel/games"
 	"github.com/edgereel/edgereel/internal/testkit/nodes"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/telemetry"
@@ -158,13 +159,10 @@ func (p *pods) probe(i int) (code int, body string) {
 // await allows a node ten virtual seconds to give a response to the readiness probe.
 func (p *pods) await(t *testing.T, i, want int, reason string) {
 	t.Helper()
-	for began := time.Now(); ; <-time.After(100 * time.Millisecond) {
-		code, body := p.probe(i)
-		if code == want && strings.Contains(body, reason) {
-			return
+	poll.Schedule{Limit: 10 * time.Second, Interval: 100 * time.Millisecond}.NoError(t, fmt.Sprint("the probe of node ", i), func() error {
+		if code, body := p.probe(i); code != want || !strings.Contains(body, reason) {
+			return fmt.Errorf("got %d %s, want %d %q", code, body, want, reason)
 		}
-		if time.Since(began) > 10*time.Second {
-			t.Fatalf("node %d: got %d %s, want %d %q\n%s", i, code, body, want, reason, p.logs[i])
-		}
-	}
+		return nil
+	})
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/internal/cluster/keystore"
 	"github.com/edgereel/edgereel/internal/testkit/loopback"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
@@ -100,14 +101,14 @@ func TestRecover_TwoSurvivorsAndHotCopy(t *testing.T) {
 		for i, region := range regions() {
 			wallets = append(wallets, c.newPlayer(t, region, region, 0).wallet)
 			for n := range deposits {
-				res := eventually(t, "deposit", func(ctx context.Context) (*edgereelv1.CashResponse, error) {
+				res := poll.Value(t, "deposit", patience, func(ctx context.Context) (*edgereelv1.CashResponse, error) {
 					return ops.Deposit(ctx, &edgereelv1.DepositRequest{Wallet: wallets[i], TransactionId: fmt.Sprint(region, n), AmountMinor: 1, Currency: "EUR"})
 				})
 				depositSeqs[i] = append(depositSeqs[i], res.GetPosition().GetShardSeq())
 			}
 		}
 		for survivor := range 2 {
-			eventually(t, "the survivor has all deposits", func(ctx context.Context) (any, error) {
+			poll.Value(t, "the survivor has all deposits", patience, func(ctx context.Context) (any, error) {
 				res, err := c.audit(survivor).GetShards(ctx, &edgereelv1.GetShardsRequest{})
 				for _, s := range res.GetShards() {
 					if s.GetShardSeq() < depositSeqs[s.GetShard()-1][deposits-1] {
@@ -151,7 +152,7 @@ func TestRecover_TwoSurvivorsAndHotCopy(t *testing.T) {
 		ops = edgereelv1connect.NewOperatorServiceClient(c.client(0, c.operator))
 		survived, _ := slices.BinarySearch(depositSeqs[2], r.Groups[2].LostFromSeq)
 		for i, want := range []int{deposits, deposits, survived} {
-			res := eventually(t, "read the wallet", func(ctx context.Context) (*edgereelv1.OperatorGetWalletResponse, error) {
+			res := poll.Value(t, "read the wallet", patience, func(ctx context.Context) (*edgereelv1.OperatorGetWalletResponse, error) {
 				return ops.GetWallet(ctx, &edgereelv1.OperatorGetWalletRequest{Wallet: wallets[i]})
 			})
 			if got := res.GetWallet().GetBalanceMinor(); got != int64(want) || res.GetPosition().GetEpoch() != 2 {

@@ -17,6 +17,7 @@ import (
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/internal/cluster/sockets"
 	"github.com/edgereel/edgereel/internal/testkit/loopback"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
@@ -67,14 +68,14 @@ func recoverLast(t *testing.T, damaged bool) {
 	must(t, c.nodes[0].Close())
 	ops := edgereelv1connect.NewOperatorServiceClient(c.client(2, c.operator))
 	for i := range 150 {
-		eventually(t, "deposit", func(ctx context.Context) (struct{}, error) {
+		poll.Value(t, "deposit", patience, func(ctx context.Context) (struct{}, error) {
 			_, err := ops.Deposit(ctx, &edgereelv1.DepositRequest{Wallet: p.wallet, TransactionId: fmt.Sprint("more-", i), AmountMinor: 1, Currency: "EUR"})
 			return struct{}{}, err
 		})
 	}
 	c.start(0)
 	// What node 0 does not have yet when the others end is what is lost.
-	eventually(t, "node 0 has all", func(ctx context.Context) (struct{}, error) {
+	poll.Value(t, "node 0 has all", patience, func(ctx context.Context) (struct{}, error) {
 		shards, err := c.audit(0).GetShards(ctx, &edgereelv1.GetShardsRequest{})
 		if err != nil {
 			return struct{}{}, err
@@ -91,7 +92,7 @@ func recoverLast(t *testing.T, damaged bool) {
 		return struct{}{}, err
 	})
 	// Without a snapshot, replaying the whole log would rebuild a lost segment.
-	eventually(t, "node 0 has a snapshot", func(context.Context) ([]string, error) {
+	poll.Value(t, "node 0 has a snapshot", patience, func(context.Context) ([]string, error) {
 		found, err := filepath.Glob(filepath.Join(c.configs[0].Data, "snapshots", "00000002", "*.snap"))
 		if len(found) == 0 {
 			err = errors.New("there is none")
@@ -100,7 +101,7 @@ func recoverLast(t *testing.T, damaged bool) {
 	})
 	keptCursor := c.awaitFeed(0, &edgereelv1.Cursor{Shard: 2}, map[string]int{"deposit": 151})
 	must(t, c.nodes[0].Close())
-	eventually(t, "a deposit that will be lost", func(ctx context.Context) (any, error) {
+	poll.Value(t, "a deposit that will be lost", patience, func(ctx context.Context) (any, error) {
 		return ops.Deposit(ctx, &edgereelv1.DepositRequest{Wallet: p.wallet, TransactionId: "lost", AmountMinor: 1, Currency: "EUR"})
 	})
 	lostCursor := c.awaitFeed(2, keptCursor, map[string]int{"deposit": 1})
@@ -151,7 +152,7 @@ func recoverLast(t *testing.T, damaged bool) {
 	c.become("test-2")
 	c.start(0)
 	ops = edgereelv1connect.NewOperatorServiceClient(c.client(0, c.operator))
-	found := eventually(t, "read the wallet", func(ctx context.Context) (*edgereelv1.OperatorGetWalletResponse, error) {
+	found := poll.Value(t, "read the wallet", patience, func(ctx context.Context) (*edgereelv1.OperatorGetWalletResponse, error) {
 		return ops.GetWallet(ctx, &edgereelv1.OperatorGetWalletRequest{Wallet: p.wallet})
 	})
 	if found.GetWallet().GetBalanceMinor() != 5150 || found.GetPosition().GetEpoch() != 2 || len(found.GetWallet().GetSessions()) != 0 {
@@ -163,7 +164,7 @@ func recoverLast(t *testing.T, damaged bool) {
 	if !damaged { // its first answer lies in the damaged segment
 		must(t, err)
 	}
-	eventually(t, "the repeat of an old deposit moves nothing", func(ctx context.Context) (struct{}, error) {
+	poll.Value(t, "the repeat of an old deposit moves nothing", patience, func(ctx context.Context) (struct{}, error) {
 		again, err := ops.GetWallet(ctx, &edgereelv1.OperatorGetWalletRequest{Wallet: p.wallet})
 		if err == nil && again.GetWallet().GetBalanceMinor() != 5150 {
 			err = errors.New("it moved money")

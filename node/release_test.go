@@ -21,6 +21,7 @@ import (
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/games"
 	"github.com/edgereel/edgereel/internal/testkit/loopback"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/registry"
@@ -74,7 +75,7 @@ func (c *cluster) move(t *testing.T, i int, to string) {
 func (c *cluster) follows(t *testing.T, version string) time.Duration {
 	t.Helper()
 	start := time.Now()
-	eventually(t, "every shard runs "+version, func(context.Context) (bool, error) {
+	poll.Value(t, "every shard runs "+version, patience, func(context.Context) (bool, error) {
 		for i, n := range c.nodes {
 			for _, s := range c.configs[i].Shards {
 				if b := n.Builds(s.ID, releaseGame); b.Live.Version != version {
@@ -99,7 +100,7 @@ func TestReleases(t *testing.T) {
 	loopback.Simulate(t, func(t *testing.T) {
 		c := newCluster(t)
 		for i := range c.nodes {
-			eventually(t, "the registry is founded", func(context.Context) (bool, error) {
+			poll.Value(t, "the registry is founded", patience, func(context.Context) (bool, error) {
 				if c.nodes[i].Registry().State().Game(releaseGame) == nil {
 					return false, fmt.Errorf("node %d does not know the game", i)
 				}
@@ -128,7 +129,7 @@ func TestReleases(t *testing.T) {
 		}
 		c.move(t, 1, "approved")
 		for i, n := range c.nodes {
-			eventually(t, "a node fetches and loads the module", func(context.Context) (bool, error) {
+			poll.Value(t, "a node fetches and loads the module", patience, func(context.Context) (bool, error) {
 				if n.Releases().Game(digest) == nil {
 					return false, fmt.Errorf("%s: %+v", c.configs[i].Node, n.Releases().Status())
 				}
@@ -138,7 +139,7 @@ func TestReleases(t *testing.T) {
 
 		// The registry's leader dies before the release goes live.
 		var leader int
-		eventually(t, "the registry has a leader", func(context.Context) (bool, error) {
+		poll.Value(t, "the registry has a leader", patience, func(context.Context) (bool, error) {
 			leader = c.index(c.nodes[0].Registry().Leader())
 			return leader >= 0, nil
 		})
@@ -188,7 +189,7 @@ func TestReleases_Learned(t *testing.T) {
 	}
 	loopback.Simulate(t, func(t *testing.T) {
 		c := newClusterWith(t, func(cfg *config.Config) { cfg.Registry.Voters = []string{"eu-west-1"} })
-		first := eventually(t, "a node without a vote knows the game", func(context.Context) (*registry.Release, error) {
+		first := poll.Value(t, "a node without a vote knows the game", patience, func(context.Context) (*registry.Release, error) {
 			list := c.nodes[2].Registry().State().Releases(releaseGame)
 			if len(list) == 0 {
 				return nil, errors.New("it does not")
@@ -240,7 +241,7 @@ func (c *cluster) push(t *testing.T, first *registry.Release, digest blobs.Diges
 // moveUntil takes a step while the registry may have no leader.
 func (c *cluster) moveUntil(t *testing.T, i int, to string) {
 	t.Helper()
-	eventually(t, "the registry decides again", func(ctx context.Context) (bool, error) {
+	poll.Value(t, "the registry decides again", patience, func(ctx context.Context) (bool, error) {
 		_, err := c.studio(t, i).MoveRelease(ctx, &edgereelv1.MoveReleaseRequest{Game: releaseGame, Version: nextVersion, To: to, Person: "ben"})
 		if api.DetailOf(err).GetCode() == string(registry.CodeWrongState) {
 			// An attempt that was not answered had been applied.
@@ -277,7 +278,7 @@ func (c *cluster) finish(t *testing.T, via int, p player, session string, open *
 	for {
 		open.step++
 		req := &edgereelv1.PlayRequest{Wallet: p.wallet, Session: session, Step: open.step, Action: uint32(bits.TrailingZeros32(open.next))}
-		res := eventually(t, "a step of the open round", func(ctx context.Context) (*edgereelv1.PlayResponse, error) { return c.plays(via, p).Play(ctx, req) })
+		res := poll.Value(t, "a step of the open round", patience, func(ctx context.Context) (*edgereelv1.PlayResponse, error) { return c.plays(via, p).Play(ctx, req) })
 		digests[res.GetModuleDigest()]++
 		if open.next = res.GetNextActions(); !res.GetRoundOpen() {
 			return digests
@@ -289,7 +290,7 @@ func (c *cluster) finish(t *testing.T, via int, p player, session string, open *
 func (c *cluster) anotherRound(t *testing.T, via int, p player, session string, last uint64) map[string]int {
 	t.Helper()
 	req := &edgereelv1.PlayRequest{Wallet: p.wallet, Session: session, Step: last + 1, Mode: "base", StakeMinor: 100}
-	res := eventually(t, "a new round", func(ctx context.Context) (*edgereelv1.PlayResponse, error) { return c.plays(via, p).Play(ctx, req) })
+	res := poll.Value(t, "a new round", patience, func(ctx context.Context) (*edgereelv1.PlayResponse, error) { return c.plays(via, p).Play(ctx, req) })
 	digests := map[string]int{res.GetModuleDigest(): 1}
 	if res.GetRoundOpen() {
 		for d, n := range c.finish(t, via, p, session, &openRound{step: last + 1, next: res.GetNextActions()}) {
@@ -315,7 +316,7 @@ func (c *cluster) damage(t *testing.T, i int, digest blobs.Digest) {
 	if !strings.Contains(c.logs[i].String(), "a stored blob is corrupt") {
 		t.Error("the log does not tell")
 	}
-	eventually(t, "the module is back", func(context.Context) (bool, error) {
+	poll.Value(t, "the module is back", patience, func(context.Context) (bool, error) {
 		if n.Releases().Game(digest) == nil {
 			return false, fmt.Errorf("%+v", n.Releases().Status())
 		}
@@ -333,7 +334,7 @@ func (c *cluster) damage(t *testing.T, i int, digest blobs.Digest) {
 func (c *cluster) documents(t *testing.T, first *registry.Release) {
 	report := c.nodes[0].Registry().State().Release(releaseGame, nextVersion).Report
 	for i := range c.nodes {
-		res := eventually(t, "a document", func(ctx context.Context) (*edgereelv1.GetBlobResponse, error) {
+		res := poll.Value(t, "a document", patience, func(ctx context.Context) (*edgereelv1.GetBlobResponse, error) {
 			return c.studio(t, i).GetBlob(ctx, &edgereelv1.GetBlobRequest{Digest: report.String()})
 		})
 		if string(res.GetData()) != "document 2" || res.GetSize() != uint64(len("document 2")) {

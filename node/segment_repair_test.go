@@ -12,6 +12,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/internal/testkit/loopback"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
@@ -26,7 +27,7 @@ func TestNode_MendsJournal(t *testing.T) {
 		p := c.newPlayer(t, "ann", "us-east", 5000)
 		ops := edgereelv1connect.NewOperatorServiceClient(c.client(2, c.operator))
 		for i := range 200 {
-			eventually(t, "deposit", func(ctx context.Context) (struct{}, error) {
+			poll.Value(t, "deposit", patience, func(ctx context.Context) (struct{}, error) {
 				_, err := ops.Deposit(ctx, &edgereelv1.DepositRequest{Wallet: p.wallet, TransactionId: fmt.Sprint("more-", i), AmountMinor: 1, Currency: "EUR"})
 				return struct{}{}, err
 			})
@@ -57,7 +58,7 @@ func TestNode_MendsJournal(t *testing.T) {
 		turn(1, 1, 200)
 		c.start(1)
 		c.start(0)
-		eventually(t, "all copies are whole", func(context.Context) (struct{}, error) {
+		poll.Value(t, "all copies are whole", patience, func(context.Context) (struct{}, error) {
 			for _, node := range []int{0, 1} {
 				for first, want := range good {
 					if b, err := os.ReadFile(segment(node, first)); err != nil || !bytes.Equal(b, want) {

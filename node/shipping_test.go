@@ -20,6 +20,7 @@ import (
 	"github.com/edgereel/edgereel/internal/backup"
 	"github.com/edgereel/edgereel/internal/backup/target"
 	"github.com/edgereel/edgereel/internal/testkit/loopback"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/s3test"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/config"
@@ -46,14 +47,14 @@ func testShipping(t *testing.T, to config.Target) {
 	deposit := func(node, times int) {
 		for range times {
 			deposits++
-			eventually(t, "deposit", func(ctx context.Context) (any, error) {
+			poll.Value(t, "deposit", patience, func(ctx context.Context) (any, error) {
 				return edgereelv1connect.NewOperatorServiceClient(c.client(node, c.operator)).Deposit(ctx,
 					&edgereelv1.DepositRequest{Wallet: p.wallet, TransactionId: fmt.Sprint("shipped-deposit-", deposits), AmountMinor: 1, Currency: "EUR"})
 			})
 		}
 	}
 	deposit(0, 100)
-	eventually(t, "archived segments", func(context.Context) ([]string, error) {
+	poll.Value(t, "archived segments", patience, func(context.Context) ([]string, error) {
 		local, err := filepath.Glob(filepath.Join(c.dir, "*", "data", "journal", "00000001", "*.seg"))
 		if len(local) > len(c.nodes) {
 			err = fmt.Errorf("still local: %v", local)
@@ -81,7 +82,7 @@ func testShipping(t *testing.T, to config.Target) {
 
 	// The signer survives a rotation, and the new key reaches the bundle.
 	rotate := &edgereelv1.RotateRequest{Kind: "seeds", Person: "test", Reason: "test"}
-	eventually(t, "rotate", func(ctx context.Context) (*edgereelv1.RotateResponse, error) {
+	poll.Value(t, "rotate", patience, func(ctx context.Context) (*edgereelv1.RotateResponse, error) {
 		res, err := edgereelv1connect.NewTrustServiceClient(c.client(0, c.operator)).Rotate(ctx, rotate)
 		if err == nil && !res.GetDone() {
 			rotate.Rotation, err = res.GetRotation(), fmt.Errorf("not done: %v", res)
@@ -126,7 +127,7 @@ func testShipping(t *testing.T, to config.Target) {
 func (c *cluster) awaitShipped(t *testing.T, node int, snapshotMS int64) *edgereelv1.GetBackupResponse {
 	t.Helper()
 	nowMS := time.Now().UnixMilli()
-	return eventually(t, "a complete backup", func(ctx context.Context) (*edgereelv1.GetBackupResponse, error) {
+	return poll.Value(t, "a complete backup", patience, func(ctx context.Context) (*edgereelv1.GetBackupResponse, error) {
 		res, err := edgereelv1connect.NewBackupServiceClient(c.client(node, c.operator)).GetBackup(ctx, &edgereelv1.GetBackupRequest{})
 		if err == nil && (res.GetRestorePointMs() <= nowMS || slices.ContainsFunc(res.GetGroups(), func(g *edgereelv1.BackupGroup) bool {
 			return !g.GetHistoryComplete() || g.GetSnapshotMs() < snapshotMS
@@ -142,7 +143,7 @@ func (c *cluster) checkShipped(t *testing.T, node int, r *backup.Reader) {
 	t.Helper()
 	ctx := t.Context()
 	for _, group := range r.Keys.Groups() {
-		chain := eventually(t, "the ledger's head in the backup", func(ctx context.Context) (backup.Chain, error) {
+		chain := poll.Value(t, "the ledger's head in the backup", patience, func(ctx context.Context) (backup.Chain, error) {
 			chain, err := r.Chain(ctx, group, backup.Latest)
 			if err == nil && group != backup.Registry {
 				head := c.nodes[node].Group(group).Status().Head

@@ -14,6 +14,7 @@ import (
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/internal/testkit/loopback"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 )
 
 func newSigningKey(t *testing.T) ed25519.PrivateKey {
@@ -47,7 +48,7 @@ func (c *cluster) checkSigningLifecycle(t *testing.T, callers map[string]publicC
 	owner := c.clientAt(t, 0, client.Config{SigningKey: func(string) ed25519.PrivateKey { return lost }}).Operator(bearer)
 	update := func(by *client.Operator, req *edgereelv1.UpdateAccessRequest) *edgereelv1.AccessPolicy {
 		t.Helper()
-		return eventually(t, "update the policy", func(ctx context.Context) (*edgereelv1.AccessPolicy, error) {
+		return poll.Value(t, "update the policy", patience, func(ctx context.Context) (*edgereelv1.AccessPolicy, error) {
 			res, err := by.UpdateAccess(ctx, req)
 			if len(res.GetPendingNodes()) > 0 {
 				err = fmt.Errorf("pending: %v", res.GetPendingNodes())
@@ -64,7 +65,7 @@ func (c *cluster) checkSigningLifecycle(t *testing.T, callers map[string]publicC
 	}
 
 	upgrade := edgereelv1connect.NewUpgradeServiceClient(c.client(0, callers["admin"].token))
-	eventually(t, "activate the cluster", func(ctx context.Context) (*edgereelv1.HoldResponse, error) {
+	poll.Value(t, "activate the cluster", patience, func(ctx context.Context) (*edgereelv1.HoldResponse, error) {
 		return upgrade.Hold(ctx, &edgereelv1.HoldRequest{})
 	})
 	update(owner, &edgereelv1.UpdateAccessRequest{AddKeys: publicJWK(lost), Networks: []string{"127.0.0.0/8"}})

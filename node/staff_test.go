@@ -14,6 +14,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/internal/testkit/loopback"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/internal/recovery/datadir"
@@ -33,7 +34,7 @@ func TestStaff(t *testing.T) {
 	loopback.Simulate(t, func(t *testing.T) {
 		o := &office{cluster: newClusterWith(t, func(cfg *config.Config) { cfg.Operators[0].SecondApprover = true })}
 		o.ann, o.bob = o.hire(t, "acme", "ann", "operator"), o.hire(t, "acme", "bob", "operator")
-		eventually(t, "the newest ledger version", func(context.Context) (bool, error) {
+		poll.Value(t, "the newest ledger version", patience, func(context.Context) (bool, error) {
 			for shard := range uint32(3) {
 				if o.nodes[0].Group(shard+1).Status().Head.Version != wallet.Version {
 					return false, errors.New("not active")
@@ -69,7 +70,7 @@ func (o *office) hire(t *testing.T, tenant, subject, role string) string {
 	if role == "studio" {
 		req.Operator, req.Studio = "", tenant
 	}
-	return eventually(t, "a personal token", func(ctx context.Context) (*edgereelv1.IssueTokenResponse, error) {
+	return poll.Value(t, "a personal token", patience, func(ctx context.Context) (*edgereelv1.IssueTokenResponse, error) {
 		return o.staff(o.operator).IssuePersonalToken(ctx, req)
 	}).GetToken()
 }
@@ -182,7 +183,7 @@ func (o *office) revocation(t *testing.T) {
 	returns(t, "", trust.Revoke, &edgereelv1.RevokeRequest{Holder: "offline", Unlisted: true})
 	returns(t, "", trust.Revoke, &edgereelv1.RevokeRequest{Holder: "acme/bob"})
 	for i := range o.nodes {
-		eventually(t, "the revocation", func(ctx context.Context) (bool, error) {
+		poll.Value(t, "the revocation", patience, func(ctx context.Context) (bool, error) {
 			_, err := edgereelv1connect.NewTrustServiceClient(o.client(i, o.bob)).Login(ctx, &edgereelv1.LoginRequest{})
 			if code := api.DetailOf(err).GetCode(); code != "token_revoked" {
 				return false, fmt.Errorf("got the code %q", code)
@@ -258,7 +259,7 @@ func TestLongApprovals_NodeYAMLCannotSwitchBack(t *testing.T) {
 			}
 		})}
 		id := o.newPlayer(t, "p", "eu-west", 1000).wallet
-		eventually(t, "the switch", func(context.Context) (switched bool, err error) {
+		poll.Value(t, "the switch", patience, func(context.Context) (switched bool, err error) {
 			if o.nodes[0].Group(1).View(func(s *wallet.Shard) { switched = s.RequiresTokens() }); !switched {
 				err = errors.New("not recorded")
 			}
@@ -269,7 +270,7 @@ func TestLongApprovals_NodeYAMLCannotSwitchBack(t *testing.T) {
 			o.configs[i].Approvals = config.ApprovalsByName
 			o.start(i)
 		}
-		eventually(t, "a refusal", func(ctx context.Context) (bool, error) {
+		poll.Value(t, "a refusal", patience, func(ctx context.Context) (bool, error) {
 			_, err := o.as(o.operator).Withdraw(ctx, &edgereelv1.WithdrawRequest{Wallet: id, TransactionId: "w", AmountMinor: 1, Currency: "EUR", Approver: "bob"})
 			if code := api.DetailOf(err).GetCode(); code != needsSecond {
 				return false, fmt.Errorf("got the code %q", code)

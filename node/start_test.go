@@ -17,6 +17,7 @@ import (
 
 	"github.com/edgereel/edgereel/internal/testkit/loopback"
 	"github.com/edgereel/edgereel/internal/testkit/nodes"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/storage"
@@ -60,7 +61,7 @@ func (l *loner) start(t *testing.T, cfg config.Config) (*node.Node, *nodes.Log, 
 // ready waits until a node has founded its shard.
 func (l *loner) ready(t *testing.T, n *node.Node) {
 	t.Helper()
-	eventually(t, "the shard is founded", func(ctx context.Context) (any, error) {
+	poll.Value(t, "the shard is founded", patience, func(ctx context.Context) (any, error) {
 		st, err := n.Status(ctx, nil)
 		if err == nil && st.GetShards()[0].GetShardSeq() < 3 {
 			err = fmt.Errorf("the shard stands at %d", st.GetShards()[0].GetShardSeq())
@@ -320,7 +321,7 @@ func (l *loner) testRebuild(t *testing.T, damage func([]byte) []byte) {
 	rewrite(t, segment, damage)
 	n, log, err := l.start(t, cfg)
 	must(t, err)
-	eventually(t, "the journal is rebuilt", func(context.Context) (any, error) {
+	poll.Value(t, "the journal is rebuilt", patience, func(context.Context) (any, error) {
 		rebuilt, err := os.ReadFile(segment)
 		if err == nil && !bytes.HasPrefix(rebuilt, intact) {
 			err = errors.New("it differs from the original")

@@ -12,6 +12,7 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 )
 
 // status asks a node what it knows of the cluster.
@@ -86,14 +87,14 @@ func (c *cluster) testPlannedStop(t *testing.T) {
 	go func() { ended <- c.nodes[victim].Run(ctx) }()
 	l := &ledger{balance: 1_000_000}
 	plays := c.plays(via, p)
-	patience, cancel := context.WithTimeout(t.Context(), time.Minute)
+	limited, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	for range 10 {
-		must(t, l.playOn(patience, plays, p.wallet, session))
+		must(t, l.playOn(limited, plays, p.wallet, session))
 	}
 	stop()
 	for running := true; running; {
-		must(t, l.playOn(patience, plays, p.wallet, session))
+		must(t, l.playOn(limited, plays, p.wallet, session))
 		select {
 		case err := <-ended:
 			must(t, err)
@@ -102,7 +103,7 @@ func (c *cluster) testPlannedStop(t *testing.T) {
 		}
 	}
 	for range 10 {
-		must(t, l.playOn(patience, plays, p.wallet, session))
+		must(t, l.playOn(limited, plays, p.wallet, session))
 	}
 	t.Logf("%d steps, %d attempts repeated", l.step, len(l.failures))
 	c.checkLedger(t, via, p, session, l)
@@ -162,7 +163,7 @@ func (c *cluster) checkLedger(t *testing.T, via int, p player, session string, l
 func (c *cluster) checkStopped(t *testing.T, via, victim int) {
 	t.Helper()
 	name := c.configs[victim].Node
-	eventually(t, "the others lead", func(context.Context) (any, error) {
+	poll.Value(t, "the others lead", patience, func(context.Context) (any, error) {
 		st := c.status(t, via)
 		for _, s := range st.GetShards() {
 			if s.GetLeader() == "" || s.GetLeader() == name {
@@ -192,7 +193,7 @@ func (c *cluster) testNoQuorum(t *testing.T) {
 	for _, i := range []int{0, 1} {
 		must(t, c.nodes[i].Close())
 	}
-	eventually(t, "not ready", func(context.Context) (any, error) {
+	poll.Value(t, "not ready", patience, func(context.Context) (any, error) {
 		if status, body := c.probe(t, via, "ready"); status != http.StatusServiceUnavailable || !strings.Contains(body, "no leader") {
 			return nil, fmt.Errorf("ready answers %d %s", status, body)
 		}
@@ -215,7 +216,7 @@ func (c *cluster) testNoQuorum(t *testing.T) {
 	for _, i := range []int{0, 1} {
 		c.start(i)
 	}
-	eventually(t, "ready again", func(context.Context) (any, error) {
+	poll.Value(t, "ready again", patience, func(context.Context) (any, error) {
 		for i := range c.nodes {
 			if status, body := c.probe(t, i, "ready"); status != http.StatusOK {
 				return nil, fmt.Errorf("node %d answers %d %s", i, status, body)
@@ -223,7 +224,7 @@ func (c *cluster) testNoQuorum(t *testing.T) {
 		}
 		return nil, nil
 	})
-	now := eventually(t, "read after the restart", func(ctx context.Context) (*edgereelv1.GetWalletResponse, error) {
+	now := poll.Value(t, "read after the restart", patience, func(ctx context.Context) (*edgereelv1.GetWalletResponse, error) {
 		return c.plays(0, p).GetWallet(ctx, &edgereelv1.GetWalletRequest{Wallet: p.wallet})
 	})
 	if got := now.GetWallet().GetBalanceMinor(); got != 5000 {

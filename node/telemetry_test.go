@@ -15,6 +15,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/internal/testkit/loopback"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 )
 
 // admin asks a node's admin address.
@@ -170,7 +171,7 @@ func (c *cluster) testTrace(t *testing.T) {
 		if r.status != http.StatusOK {
 			t.Fatalf("play answers %d %s", r.status, r.body)
 		}
-		eventually(t, "spans of one spin", func(context.Context) (any, error) {
+		poll.Value(t, "spans of one spin", patience, func(context.Context) (any, error) {
 			elsewhere, err := chain(c.flush(t), id, c.configs[i].Node)
 			if elsewhere {
 				forwarded++
@@ -195,7 +196,7 @@ const playSpan = "edgereel.v1.PlayerService/Play"
 func (c *cluster) checkAttributes(t *testing.T, trace, wallet string, wants ...string) {
 	t.Helper()
 	wants = append(wants, "rpc.method="+playSpan, "edgereel.shard=", "edgereel.game=harbor-lines")
-	all := eventually(t, "attributes of one spin", func(context.Context) (string, error) {
+	all := poll.Value(t, "attributes of one spin", patience, func(context.Context) (string, error) {
 		var text strings.Builder
 		for _, stubs := range c.flush(t) {
 			for _, s := range stubs {

@@ -10,6 +10,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/internal/testkit/loopback"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/seeds"
@@ -43,7 +44,7 @@ func TestLong_GiveWay(t *testing.T) {
 				c.configs[i].Keys.Seeds = without
 				c.start(i)
 			}
-			eventually(t, "the shard has a leader", func(ctx context.Context) (*edgereelv1.GetWalletResponse, error) {
+			poll.Value(t, "the shard has a leader", patience, func(ctx context.Context) (*edgereelv1.GetWalletResponse, error) {
 				return c.plays(2, ann).GetWallet(ctx, &edgereelv1.GetWalletRequest{Wallet: ann.wallet})
 			})
 			c.configs[0].Keys.Seeds = keysOfFirst
@@ -52,7 +53,7 @@ func TestLong_GiveWay(t *testing.T) {
 		logged := func(words string) bool { return strings.Contains(c.logs[1].String()+c.logs[2].String(), words) }
 
 		restart(without)
-		eventually(t, "the leader finds nobody", func(ctx context.Context) (struct{}, error) {
+		poll.Value(t, "the leader finds nobody", patience, func(ctx context.Context) (struct{}, error) {
 			if _, err := c.plays(2, ann).Play(ctx, step); err == nil {
 				t.Fatal("a step is played without its seed")
 			}
@@ -67,6 +68,6 @@ func TestLong_GiveWay(t *testing.T) {
 		c.newPlayerAt(t, 2, "ben", "ap-south", 100)
 
 		restart(with)
-		eventually(t, "the step is played", func(ctx context.Context) (*edgereelv1.PlayResponse, error) { return c.plays(2, ann).Play(ctx, step) })
+		poll.Value(t, "the step is played", patience, func(ctx context.Context) (*edgereelv1.PlayResponse, error) { return c.plays(2, ann).Play(ctx, step) })
 	})
 }

@@ -13,6 +13,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/internal/testkit/loopback"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/internal/util/secretfile"
 	"github.com/edgereel/edgereel/node/config"
@@ -36,7 +37,7 @@ func TestExpiryGauges(t *testing.T) {
 		})
 		endsIn := func(name string, want time.Duration) {
 			t.Helper()
-			eventually(t, name, func(context.Context) (any, error) {
+			poll.Value(t, name, patience, func(context.Context) (any, error) {
 				if left := time.Until(time.Unix(int64(c.scrape(t, 0)[name]), 0)); (left - want).Abs() > 2*time.Hour {
 					return nil, fmt.Errorf("%v are left, want %v", left, want)
 				}
@@ -58,13 +59,13 @@ func TestExpiryGauges(t *testing.T) {
 
 		const auditors = `edgereel_token_expiry_seconds{role="auditor"}`
 		admin := edgereelv1connect.NewTrustServiceClient(c.client(2, c.operator))
-		eventually(t, "a token", func(ctx context.Context) (*edgereelv1.IssueTokenResponse, error) {
+		poll.Value(t, "a token", patience, func(ctx context.Context) (*edgereelv1.IssueTokenResponse, error) {
 			return admin.IssueToken(ctx, &edgereelv1.IssueTokenRequest{
 				Holder: "ann", Roles: []string{"auditor"}, TtlSeconds: uint32(30 * day / time.Second), Person: "bob", Reason: "an audit",
 			})
 		})
 		endsIn(auditors, 30*day)
-		eventually(t, "its revocation", func(ctx context.Context) (*edgereelv1.RevokeResponse, error) {
+		poll.Value(t, "its revocation", patience, func(ctx context.Context) (*edgereelv1.RevokeResponse, error) {
 			return admin.Revoke(ctx, &edgereelv1.RevokeRequest{Holder: "ann", Person: "bob", Reason: "it is over"})
 		})
 		endsIn(auditors, 90*day) // the first token's
@@ -83,7 +84,7 @@ func TestUnwrapsAreLogged(t *testing.T) {
 		n, log, err := l.start(t, l.cfg)
 		must(t, err)
 		defer func() { must(t, n.Close()) }()
-		eventually(t, "the canary", func(context.Context) (any, error) {
+		poll.Value(t, "the canary", patience, func(context.Context) (any, error) {
 			if !strings.Contains(log.String(), "a key provider is available") {
 				return nil, fmt.Errorf("the log has %s", log)
 			}

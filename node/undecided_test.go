@@ -13,6 +13,7 @@ import (
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/internal/testkit/loopback"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
@@ -34,7 +35,7 @@ func newBentCluster(t *testing.T) (*cluster, func(id string) *edgereelv1.CashRes
 		return logs
 	})
 	p := c.newPlayer(t, "ann", "us-east", 5000)
-	eventually(t, "the shard is at home", func(ctx context.Context) (struct{}, error) {
+	poll.Value(t, "the shard is at home", patience, func(ctx context.Context) (struct{}, error) {
 		if !c.nodes[bentLeader].Group(bentShard).Leads() {
 			for _, i := range []int{0, bentNode} {
 				_ = c.nodes[i].Group(bentShard).GiveTo(ctx, c.configs[bentLeader].Node) // the next look tells
@@ -46,7 +47,7 @@ func newBentCluster(t *testing.T) (*cluster, func(id string) *edgereelv1.CashRes
 	ops := edgereelv1connect.NewOperatorServiceClient(c.client(bentLeader, c.operator))
 	return c, func(id string) *edgereelv1.CashResponse {
 		t.Helper()
-		return eventually(t, "deposit "+id, func(ctx context.Context) (*edgereelv1.CashResponse, error) {
+		return poll.Value(t, "deposit "+id, patience, func(ctx context.Context) (*edgereelv1.CashResponse, error) {
 			return ops.Deposit(ctx, &edgereelv1.DepositRequest{Wallet: p.wallet, TransactionId: id, AmountMinor: 1, Currency: "EUR"})
 		})
 	}
@@ -63,7 +64,7 @@ func newOutvotedCluster(t *testing.T) *cluster {
 
 func (c *cluster) awaitTrouble(t *testing.T, node int, words string) {
 	t.Helper()
-	eventually(t, "status says "+words, func(ctx context.Context) (struct{}, error) {
+	poll.Value(t, "status says "+words, patience, func(ctx context.Context) (struct{}, error) {
 		// Not through the gateway, whose rate limit would end the wait early.
 		status, err := c.nodes[node].Status(ctx, &edgereelv1.StatusRequest{})
 		says := func(s *edgereelv1.ShardStatus) bool {
@@ -136,7 +137,7 @@ func TestUndecided_FoundRight(t *testing.T) {
 		c.awaitTrouble(t, 0, "stopped, but correct")
 		c.startsAgain(t, 0)
 		deposit("second")
-		eventually(t, "it follows again", func(ctx context.Context) (*edgereelv1.ShardStatus, error) {
+		poll.Value(t, "it follows again", patience, func(ctx context.Context) (*edgereelv1.ShardStatus, error) {
 			s, err := c.standsAt(ctx, 0, bentShard)
 			if err == nil && (s.GetTrouble() != "" || s.GetShardSeq() <= head.Seq) {
 				err = fmt.Errorf("it stands at %v", s)
@@ -151,7 +152,7 @@ func TestUndecided_FoundRight(t *testing.T) {
 
 func (c *cluster) awaitBentLog(t *testing.T, words string) {
 	t.Helper()
-	eventually(t, "the log says "+words, func(context.Context) (struct{}, error) {
+	poll.Value(t, "the log says "+words, patience, func(context.Context) (struct{}, error) {
 		if !strings.Contains(c.logs[bentNode].String(), words) {
 			return struct{}{}, errors.New("not yet")
 		}
@@ -182,7 +183,7 @@ func TestRejoin_Decommissioned(t *testing.T) {
 	loopback.Simulate(t, func(t *testing.T) {
 		c := newOutvotedCluster(t)
 		name := c.configs[bentNode].Node
-		eventually(t, "remove it", func(ctx context.Context) (*edgereelv1.RemoveVoterResponse, error) {
+		poll.Value(t, "remove it", patience, func(ctx context.Context) (*edgereelv1.RemoveVoterResponse, error) {
 			return c.nodes[0].RemoveVoter(ctx, &edgereelv1.RemoveVoterRequest{Shard: bentShard, Node: name})
 		})
 		c.disk = nil
@@ -191,7 +192,7 @@ func TestRejoin_Decommissioned(t *testing.T) {
 		if voters := c.nodes[0].Group(bentShard).Voters(); slices.Contains(voters, name) {
 			t.Fatalf("it votes again: %v", voters)
 		}
-		eventually(t, "add it", func(ctx context.Context) (*edgereelv1.AddVoterResponse, error) {
+		poll.Value(t, "add it", patience, func(ctx context.Context) (*edgereelv1.AddVoterResponse, error) {
 			return c.nodes[0].AddVoter(ctx, &edgereelv1.AddVoterRequest{Shard: bentShard, Node: name})
 		})
 		c.awaitBentLog(t, "the new replica is now a voter")
@@ -208,21 +209,21 @@ func TestRejoin_RemovedWhileCatchingUp(t *testing.T) {
 		freed, free := context.WithCancel(t.Context())
 		defer free()
 		ben := c.newPlayer(t, "ben", "us-east", 1)
-		eventually(t, "an entry that the fresh copy will not get past", func(ctx context.Context) (*edgereelv1.CashResponse, error) {
+		poll.Value(t, "an entry that the fresh copy will not get past", patience, func(ctx context.Context) (*edgereelv1.CashResponse, error) {
 			return edgereelv1connect.NewOperatorServiceClient(c.client(0, c.operator)).Deposit(ctx, &edgereelv1.DepositRequest{
 				Wallet: ben.wallet, TransactionId: "stuck", AmountMinor: 1, Currency: "EUR",
 			})
 		})
 		c.disk = func(_ int, logs storage.GroupLog) storage.GroupLog { return stuckDisk{logs, freed} }
 		c.startsAgain(t, bentNode)
-		eventually(t, "the fresh copy is a member without a vote", func(context.Context) (struct{}, error) {
+		poll.Value(t, "the fresh copy is a member without a vote", patience, func(context.Context) (struct{}, error) {
 			if !c.nodes[bentNode].CatchesUp(bentShard) {
 				return struct{}{}, errors.New("not yet")
 			}
 			return struct{}{}, nil
 		})
 		// A step of the node that is under way may add it once more.
-		eventually(t, "it stays out", func(ctx context.Context) (struct{}, error) {
+		poll.Value(t, "it stays out", patience, func(ctx context.Context) (struct{}, error) {
 			_, err := c.nodes[0].RemoveVoter(ctx, &edgereelv1.RemoveVoterRequest{Shard: bentShard, Node: name})
 			if err == nil && !strings.Contains(c.logs[bentNode].String(), "was removed from the group") {
 				err = errors.New("it has not noticed")

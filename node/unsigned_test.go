@@ -15,6 +15,7 @@ import (
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/internal/testkit/loopback"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/config"
 )
@@ -41,7 +42,7 @@ func TestUnsigned_CreatesAndReleasesNoMoney(t *testing.T) {
 		b.admin = c.clientAt(t, 0, client.Config{}).Operator(c.operator)
 		b.unsigned = c.clientAt(t, b.edge, client.Config{}).Operator(staff)
 		b.signed = c.clientAt(t, b.edge, client.Config{SigningKey: func(string) ed25519.PrivateKey { return key }}).Operator(staff)
-		eventually(t, "activate the cluster", func(ctx context.Context) (*edgereelv1.HoldResponse, error) {
+		poll.Value(t, "activate the cluster", patience, func(ctx context.Context) (*edgereelv1.HoldResponse, error) {
 			return edgereelv1connect.NewUpgradeServiceClient(c.client(0, c.operator)).Hold(ctx, &edgereelv1.HoldRequest{})
 		})
 
@@ -167,7 +168,7 @@ func (b *signingBrand) tokenWith(t *testing.T, roles ...string) string {
 
 func (b *signingBrand) setPolicy(t *testing.T, req *edgereelv1.UpdateAccessRequest) {
 	t.Helper()
-	eventually(t, "update the policy", func(ctx context.Context) (*edgereelv1.UpdateAccessResponse, error) {
+	poll.Value(t, "update the policy", patience, func(ctx context.Context) (*edgereelv1.UpdateAccessResponse, error) {
 		res, err := b.admin.UpdateAccess(ctx, req)
 		if len(res.GetPendingNodes()) > 0 {
 			err = fmt.Errorf("pending: %v", res.GetPendingNodes())

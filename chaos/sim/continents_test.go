@@ -7,6 +7,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/internal/chaos/continents"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
@@ -81,11 +82,11 @@ func TestLong_ContinentsCatchUp(t *testing.T) {
 	miss := func(w *world) {
 		w.offer(1000)
 		noError(w.t, w.Stop(w.ctx, apSouth))
-		w.until("40,000 rounds are played", 2*time.Minute, func() bool { return w.rounds.Load() >= 40_000 })
+		poll.Schedule{Limit: 2 * time.Minute, Interval: 100 * time.Millisecond}.Until(w.t, "40,000 rounds are played", func() bool { return w.rounds.Load() >= 40_000 })
 	}
 	catchUp := func(w *world, lag uint64) time.Duration {
 		noError(w.t, w.Start(w.ctx, apSouth))
-		return w.until("ap-south catches up", 30*time.Second, func() bool { return w.lag(apSouth) <= lag })
+		return poll.Schedule{Limit: 30 * time.Second, Interval: 100 * time.Millisecond}.Until(w.t, "ap-south catches up", func() bool { return w.lag(apSouth) <= lag })
 	}
 	withThreeSeeds(t, "idle", func(w *world) {
 		miss(w)

@@ -15,6 +15,7 @@ import (
 	"github.com/edgereel/edgereel/chaos/sim"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/internal/chaos/continents"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/util/wait"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/transport/simnet"
@@ -65,7 +66,7 @@ func onContinents(t *testing.T, seed uint64, test func(*world)) {
 			noError(t, c.Close())
 		}()
 		w.setLoss(continents.Loss)
-		w.until("every leader is at home", time.Minute, func() bool {
+		poll.Schedule{Limit: time.Minute, Interval: 100 * time.Millisecond}.Until(w.t, "every leader is at home", func() bool {
 			return !slices.ContainsFunc([]uint32{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12}, func(s uint32) bool { return c.Leader(s) != int(s-1)%3 })
 		})
 		test(w)
@@ -80,17 +81,6 @@ func (w *world) setLoss(loss float64) {
 			w.Network().SetLink(from.Name, to.Name, path)
 		}
 	}
-}
-
-func (w *world) until(what string, limit time.Duration, done func() bool) time.Duration {
-	w.t.Helper()
-	began := time.Now()
-	for ; !done(); <-time.After(100 * time.Millisecond) {
-		if time.Since(began) > limit {
-			w.t.Fatalf("not within %s: %s", limit, what)
-		}
-	}
-	return time.Since(began)
 }
 
 // offer adds the players for that many steps a second. They begin when all have a session.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/hashicorp/memberlist"
 
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/node/membership"
 	"github.com/edgereel/edgereel/transport/simnet"
 )
@@ -25,7 +26,7 @@ func TestSim_FalseSuspicion(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		eventually(t, 10*time.Second, func() bool { return nodes[1].sees("us-east-1") == membership.StateDead }, "the lie is believed")
+		poll.Until(t, "the lie is believed", 10*time.Second, func() bool { return nodes[1].sees("us-east-1") == membership.StateDead })
 		began := time.Now()
 		allSee(t, time.Minute, nodes, "us-east-1", membership.StateAlive)
 		t.Logf("alive again after %s", time.Since(began))

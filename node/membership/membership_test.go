@@ -2,6 +2,7 @@ package membership_test
 
 import (
 	"errors"
+	"fmt"
 	"net"
 	"net/netip"
 	"slices"
@@ -13,6 +14,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/edgereel/edgereel/internal/testkit/loopback"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/node/membership"
 )
 
@@ -78,23 +80,23 @@ func TestMembership_Loopback(t *testing.T) {
 		if err := us.members.UpdateMeta(func(s *membership.Status) { s.Leads, s.LoadPercent = []uint32{2, 3}, 40 }); err != nil {
 			t.Fatal(err)
 		}
-		eventually(t, 10*time.Second, func() bool {
+		poll.Until(t, "eu-west-1 hears what us-east-1 leads", 10*time.Second, func() bool {
 			m, _ := eu.members.Member("us-east-1")
 			return slices.Equal(m.Leads, []uint32{2, 3}) && m.LoadPercent == 40 && m.Public == "public-of-us-east-1:1" && m.Region == "us-east"
-		}, "eu-west-1 hears what us-east-1 leads")
-		eventually(t, 10*time.Second, func() bool { return eu.heardOf("updated us-east-1") }, "the update is told")
+		})
+		poll.Until(t, "the update is told", 10*time.Second, func() bool { return eu.heardOf("updated us-east-1") })
 
 		// An abrupt death is known everywhere.
 		sockets["us-east-1"].dead.Store(true)
 		allSee(t, 20*time.Second, []*node{ap, eu}, "us-east-1", membership.StateDead)
-		eventually(t, 5*time.Second, func() bool { return eu.heardOf("lost us-east-1") }, "the death is told")
+		poll.Until(t, "the death is told", 5*time.Second, func() bool { return eu.heardOf("lost us-east-1") })
 		if m, _ := eu.members.Member("us-east-1"); len(m.Leads) != 0 || m.Public == "" {
 			t.Errorf("the dead member is %+v, want its address and no shard led", m)
 		}
-		eventually(t, 10*time.Second, func() bool {
+		poll.Until(t, "two members are alive and one is dead", 10*time.Second, func() bool {
 			counts := eu.members.Counts()
 			return counts["alive"] == 2 && counts["dead"] == 1
-		}, "two members are alive and one is dead")
+		})
 
 		// It comes back by itself.
 		sockets["us-east-1"].dead.Store(false)
@@ -111,7 +113,7 @@ func TestMembership_Loopback(t *testing.T) {
 			t.Fatal(err)
 		}
 		allSee(t, 20*time.Second, []*node{eu, us}, "ap-south-1", membership.StateLeft)
-		eventually(t, 5*time.Second, func() bool { return eu.heardOf("left ap-south-1") }, "the stop is told")
+		poll.Until(t, "the stop is told", 5*time.Second, func() bool { return eu.heardOf("left ap-south-1") })
 		if err := ap.members.UpdateMeta(func(*membership.Status) { t.Error("a node that left still changes") }); err != nil {
 			t.Error(err)
 		}
@@ -140,18 +142,18 @@ func TestMembership_SlowListenerStopsNobody(t *testing.T) {
 		resume := make(chan struct{})
 		slow.paused.Store(&resume)
 		other := c.open("us-east-1", "127.0.0.1:"+port(conns["us-east-1"]))
-		eventually(t, 20*time.Second, func() bool { return slow.sees("us-east-1") == membership.StateAlive }, "the joined node is seen")
+		poll.Until(t, "the joined node is seen", 20*time.Second, func() bool { return slow.sees("us-east-1") == membership.StateAlive })
 		for load := range uint32(5) {
 			if err := other.members.UpdateMeta(func(s *membership.Status) { s.LoadPercent = load + 1 }); err != nil {
 				t.Fatal(err)
 			}
-			eventually(t, 20*time.Second, func() bool {
+			poll.Until(t, fmt.Sprintf("update %d is seen", load), 20*time.Second, func() bool {
 				m, _ := slow.members.Member("us-east-1")
 				return m.LoadPercent == load+1
-			}, "update %d is seen", load)
+			})
 		}
 		close(resume)
-		eventually(t, 10*time.Second, func() bool { return slow.heardOf("updated us-east-1") }, "the events are told in the end")
+		poll.Until(t, "the events are told in the end", 10*time.Second, func() bool { return slow.heardOf("updated us-east-1") })
 	})
 }
 

@@ -1,6 +1,7 @@
 package membership_test
 
 import (
+	"fmt"
 	"math/rand/v2"
 	"net"
 	"slices"
@@ -8,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/membership"
 	"github.com/edgereel/edgereel/transport/simnet"
@@ -62,10 +64,10 @@ func TestSim_DeathWithinFiveSeconds(t *testing.T) {
 			network.Down("us-east-1")
 			died := time.Now()
 			suspected := false
-			eventually(t, 5*time.Second, func() bool {
+			poll.Until(t, "both others see us-east-1 dead", 5*time.Second, func() bool {
 				suspected = suspected || slices.Contains([]membership.State{nodes[0].sees("us-east-1"), nodes[1].sees("us-east-1")}, membership.StateSuspect)
 				return nodes[0].sees("us-east-1") == membership.StateDead && nodes[1].sees("us-east-1") == membership.StateDead
-			}, "both others see us-east-1 dead")
+			})
 			t.Logf("seed %d: known everywhere after %s", seed, time.Since(died))
 			if !suspected {
 				t.Error("nobody suspected the node before it was dead")
@@ -148,10 +150,10 @@ func TestSim_BackAtAnotherAddress(t *testing.T) {
 			c.listen = func(string) net.PacketConn { return listen("new") }
 			c.open("us-east-1", moved)
 			for _, n := range nodes[:2] {
-				eventually(t, 5*time.Second, func() bool {
+				poll.Until(t, fmt.Sprintf("back after %s, us-east-1 is alive at its new address to %s", after, n.name), 5*time.Second, func() bool {
 					m, _ := n.members.Member("us-east-1")
 					return m.State == membership.StateAlive && m.Mesh == moved
-				}, "back after %s, us-east-1 is alive at its new address to %s", after, n.name)
+				})
 			}
 		})
 	}

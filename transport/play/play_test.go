@@ -18,6 +18,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/edgereel/edgereel/internal/testkit/loopback"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/transport"
 	"github.com/edgereel/edgereel/transport/play"
 	"github.com/edgereel/edgereel/transport/simnet"
@@ -208,7 +209,7 @@ func TestStream_GivenUpTakesNoPlace(t *testing.T) {
 			for range places {
 				hung.Go(func() { _, _, _ = ask(ctx, c, methodHang, "", "") })
 			}
-			await(t, func() bool { return r.handler.started.Load() == int64((turn+1)*places+turn) })
+			patience.Until(t, "the handler starts", func() bool { return r.handler.started.Load() == int64((turn+1)*places+turn) })
 			cancel()
 			if status, answer, err := ask(t.Context(), c, methodEcho, "", "next"); err != nil || status != play.StatusOK {
 				t.Fatalf("turn %d: status %d, answer %q, %v", turn, status, answer, err)
@@ -228,7 +229,7 @@ func TestStream_AnswersInAnyOrderAndCancels(t *testing.T) {
 			_, _, err := ask(ctx, c, methodHang, "", "")
 			hung <- err
 		}()
-		await(t, func() bool { return r.handler.started.Load() == 1 })
+		patience.Until(t, "the handler starts", func() bool { return r.handler.started.Load() == 1 })
 		if _, answer, err := ask(t.Context(), c, methodEcho, "", "later"); err != nil || answer != ":later" {
 			t.Errorf("behind a hanging request: %q, %v", answer, err)
 		}
@@ -237,7 +238,7 @@ func TestStream_AnswersInAnyOrderAndCancels(t *testing.T) {
 		if err := <-hung; !errors.As(err, &failed) || !failed.Sent || !errors.Is(err, context.Canceled) {
 			t.Errorf("a canceled request: %v", err)
 		}
-		await(t, func() bool { return r.handler.ended.Load() == 2 }) // the handler was told
+		patience.Until(t, "the handler ends", func() bool { return r.handler.ended.Load() == 2 }) // the handler was told
 		// A budget travels with the request.
 		short, stop := context.WithTimeout(t.Context(), 30*time.Millisecond)
 		defer stop()
@@ -245,7 +246,7 @@ func TestStream_AnswersInAnyOrderAndCancels(t *testing.T) {
 		if err != nil && !errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("past its budget: %v", err)
 		}
-		await(t, func() bool { return r.handler.ended.Load() == 3 })
+		patience.Until(t, "the handler ends", func() bool { return r.handler.ended.Load() == 3 })
 		<-short.Done()
 		if _, _, err := ask(short, c, methodHang, "", ""); !errors.As(err, &failed) || failed.Sent {
 			t.Errorf("before it was sent: %v", err)
@@ -253,16 +254,8 @@ func TestStream_AnswersInAnyOrderAndCancels(t *testing.T) {
 	})
 }
 
-// await polls a condition that another goroutine brings about.
-func await(t *testing.T, cond func() bool) {
-	t.Helper()
-	for end := time.Now().Add(20 * time.Second); !cond(); {
-		if time.Now().After(end) {
-			t.Fatal("the condition did not come about")
-		}
-		<-time.After(time.Millisecond)
-	}
-}
+// patience is how the tests wait for another goroutine.
+var patience = poll.Schedule{Limit: 20 * time.Second, Interval: time.Millisecond}
 
 func TestStream_BoundsInFlight(t *testing.T) {
 	loopback.Simulate(t, func(t *testing.T) {
@@ -272,7 +265,7 @@ func TestStream_BoundsInFlight(t *testing.T) {
 		for range 2 {
 			held.Go(func() { _, _, _ = ask(t.Context(), c, methodGate, "", "") })
 		}
-		await(t, func() bool { return r.handler.started.Load() == 2 })
+		patience.Until(t, "the handler starts", func() bool { return r.handler.started.Load() == 2 })
 		if status, answer, err := ask(t.Context(), c, methodEcho, "", ""); err != nil || status != play.StatusError || answer != "refused 0" {
 			t.Errorf("one too many: %d %q %v", status, answer, err)
 		}
@@ -295,7 +288,7 @@ func TestStream_BoundsConnectionsOfAPeer(t *testing.T) {
 			}
 		}
 		first.Close()
-		await(t, func() bool { return r.server.Stats().Conns == 1 })
+		patience.Until(t, "the server counts the connections", func() bool { return r.server.Stats().Conns == 1 })
 		r.open(t, "")
 		if _, _, err := ask(t.Context(), second, methodEcho, "", ""); err != nil {
 			t.Error(err)
@@ -327,7 +320,7 @@ func TestStream_LostConnection(t *testing.T) {
 			_, _, err := ask(t.Context(), c, methodHang, "", "")
 			hung <- err
 		}()
-		await(t, func() bool { return r.handler.started.Load() == 1 })
+		patience.Until(t, "the handler starts", func() bool { return r.handler.started.Load() == 1 })
 		link.Close(0, "pulled")
 		var failed *play.Error
 		if err := <-hung; !errors.As(err, &failed) || !failed.Sent {
@@ -337,7 +330,7 @@ func TestStream_LostConnection(t *testing.T) {
 		if _, _, err := ask(t.Context(), c, methodEcho, "", ""); !errors.As(err, &failed) || failed.Sent || !errors.Is(err, play.ErrAway) {
 			t.Errorf("a later request: %v", err)
 		}
-		await(t, func() bool { return r.handler.ended.Load() == 1 })
+		patience.Until(t, "the handler ends", func() bool { return r.handler.ended.Load() == 1 })
 	})
 }
 

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
@@ -65,7 +66,7 @@ webhooks:
 	await := func(deposits int64, code int, part string) {
 		t.Helper()
 		var last result
-		eventually(t, 2*time.Minute, func() string { return fmt.Sprintf("%d deposits have arrived: %+v", accepted.Load(), last) }, func() bool {
+		poll.UntilOrReport(t, func() string { return fmt.Sprintf("%d deposits have arrived: %+v", accepted.Load(), last) }, 2*time.Minute, func() bool {
 			last = brand("webhooks")
 			return accepted.Load() == deposits && last.code == code && strings.Contains(last.stdout, part) && !strings.Contains(last.stdout, "zenith")
 		})

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/released"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
@@ -31,7 +32,7 @@ func TestLong_EnableBackupOnAnOlderCluster(t *testing.T) {
 	}
 	enable(founders[0])
 	var listed string
-	eventually(t, time.Minute, func() string { return listed }, func() bool {
+	poll.UntilOrReport(t, func() string { return listed }, time.Minute, func() bool {
 		listed = h.runAny("backup", "list", "--config", h.path(founders[0], "node.yaml")).stdout
 		return strings.Count(listed, " complete") == 4 && strings.Contains(listed, recipient)
 	})

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/internal/backup"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/released"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/internal/util/objectstore"
@@ -44,7 +45,7 @@ func TestLong_UpgradeContinuesTheBackup(t *testing.T) {
 		h.ok(h.run("play", "--game", "harbor-lines", "--rounds", "9", "--players", "3", "--history", history))
 		histories = append(histories, history)
 		nowMS := time.Now().UnixMilli()
-		eventually(t, 2*time.Minute, text("the backup is behind"), func() bool {
+		poll.Until(t, "the backup is behind", 2*time.Minute, func() bool {
 			r, err := backup.Open(t.Context(), backup.ReaderConfig{Store: objectstore.Dir{Root: target}, Cluster: "prod", Identities: identities})
 			return err == nil && r.RestorePointMS > nowMS
 		})

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
@@ -57,7 +58,7 @@ func TestLong_BeginOnThreeHosts(t *testing.T) {
 				continue
 			}
 			said := func() string { return p.stdout.String() + p.stderr.String() }
-			eventually(t, time.Minute, said, func() bool { return strings.Contains(said(), `"msg":"node started"`) })
+			poll.UntilOrReport(t, said, time.Minute, func() bool { return strings.Contains(said(), `"msg":"node started"`) })
 		}
 	}
 	t.Logf("the first rounds are settled %.1f s after the first command; the target is 60 s", time.Since(began).Seconds())

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/internal/testkit/inputs"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/config"
 )
@@ -37,7 +38,7 @@ func TestLong_PagesCasino(t *testing.T) {
 	defer balancer.Close()
 	c := startClusterWith(t, t.TempDir(), []string{"EDGEREEL_BROWSER_GAMES_URL=https://" + balancer.Addr().String()})
 	c.balanceBrowsers(balancer)
-	eventually(t, time.Minute, text("the ledger version is not active"), func() bool { return c.risen() >= len(c.file.Nodes) })
+	poll.Until(t, "the ledger version is not active", time.Minute, func() bool { return c.risen() >= len(c.file.Nodes) })
 
 	frontEnd := t.TempDir()
 	if err := os.CopyFS(frontEnd, os.DirFS(casinoExample+"/front-end")); err != nil {
@@ -59,7 +60,7 @@ func TestLong_PagesCasino(t *testing.T) {
 	inputs.Packages(t, casinoExample)
 	runIn(t, casinoExample, nil, "go", "build", "-o", binary, ".")
 	lobby := launch(t, exec.CommandContext(context.WithoutCancel(t.Context()), binary, "-cluster", filepath.Join(c.dir, "operator.json")), syscall.SIGTERM)
-	eventually(t, time.Minute, lobby.stderr.String, func() bool { return lobbyURL.MatchString(lobby.stdout.String()) })
+	poll.UntilOrReport(t, lobby.stderr.String, time.Minute, func() bool { return lobbyURL.MatchString(lobby.stdout.String()) })
 
 	run(c.dev, "casino.test.js", "EDGEREEL_TRUSTED_KEYS="+c.trustedKeys(t, "browser"),
 		"EDGEREEL_BINARY="+c.bin, "EDGEREEL_CLUSTER="+c.file.Path, "EDGEREEL_LOBBY="+lobbyURL.FindString(lobby.stdout.String()))

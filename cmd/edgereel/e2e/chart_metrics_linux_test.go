@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
@@ -72,7 +73,7 @@ func (k kube) targetsOf(t *testing.T, job manifest) (targets []string) {
 		t.Fatal(err)
 	}
 	var found []struct{ Labels map[string]string }
-	eventually(t, time.Minute, text("promtool discovers nothing"), func() bool {
+	poll.Until(t, "promtool discovers nothing", time.Minute, func() bool {
 		out, err := k.try(t, string(config), "cat >scrape.yaml; promtool check service-discovery --timeout 500ms scrape.yaml "+job.text("job_name"))
 		if err == nil {
 			err = json.Unmarshal([]byte(out), &found)

@@ -16,6 +16,7 @@ import (
 
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/released"
 )
 
@@ -62,7 +63,7 @@ func startClusterOf(t *testing.T, bin, dir string, env []string, devFlags ...str
 	dev.Env = append(dev.Env, env...)
 	c.nodeEnv, c.dev = env, launch(t, dev, syscall.SIGINT)
 	path := filepath.Join(dir, "cluster.json")
-	eventually(t, commandLimit, func() string { return "dev is not ready: " + c.dev.stderr.String() }, func() bool {
+	poll.UntilOrReport(t, func() string { return "dev is not ready: " + c.dev.stderr.String() }, commandLimit, func() bool {
 		if c.dev.ended() {
 			t.Fatalf("dev ended: %v\n%s", c.dev.err, c.dev.stderr.String())
 		}
@@ -255,7 +256,7 @@ func (c *cluster) stop() {
 	}
 	for _, n := range last.Nodes {
 		// One that the test started itself is there until the test has waited for it.
-		eventually(c.t, 10*time.Second, text(fmt.Sprintf("process %d of %s is left", n.PID, n.Node)), func() bool { return gone(n.PID) })
+		poll.Until(c.t, fmt.Sprintf("process %d of %s is left", n.PID, n.Node), 10*time.Second, func() bool { return gone(n.PID) })
 	}
 	if _, err := os.Stat(filepath.Join(c.dir, "cluster.json")); !os.IsNotExist(err) {
 		c.t.Errorf("cluster.json is left: %v", err)
@@ -300,7 +301,7 @@ func (c *cluster) awaitLeads(names ...string) map[uint32]lead {
 		names = c.others("")
 	}
 	var leads map[uint32]lead
-	eventually(c.t, time.Minute, func() string { return fmt.Sprintf("leaders %v among %v", leads, names) }, func() bool {
+	poll.UntilOrReport(c.t, func() string { return fmt.Sprintf("leaders %v among %v", leads, names) }, time.Minute, func() bool {
 		leads = c.leads(names...)
 		for _, l := range leads {
 			if !contains(names, l.node) {
@@ -343,7 +344,7 @@ func (c *cluster) heads(name string) map[uint32]uint64 {
 func (c *cluster) awaitCaughtUp(name string) {
 	c.t.Helper()
 	goal := map[uint32]uint64{}
-	eventually(c.t, time.Minute, text("the other nodes do not report all shards"), func() bool {
+	poll.Until(c.t, "the other nodes do not report all shards", time.Minute, func() bool {
 		for _, other := range c.others(name) {
 			for shard, seq := range c.heads(other) {
 				goal[shard] = max(goal[shard], seq)
@@ -352,7 +353,7 @@ func (c *cluster) awaitCaughtUp(name string) {
 		return len(goal) == 3
 	})
 	var heads map[uint32]uint64
-	eventually(c.t, time.Minute, func() string { return fmt.Sprintf("%s has reached %v of %v", name, heads, goal) }, func() bool {
+	poll.UntilOrReport(c.t, func() string { return fmt.Sprintf("%s has reached %v of %v", name, heads, goal) }, time.Minute, func() bool {
 		if p := c.hand[name]; p != nil && p.ended() {
 			log, _ := os.ReadFile(c.logFile(name))
 			c.t.Fatalf("%s has ended with code %d:\n%s", name, p.code(), log[max(0, len(log)-1000):])
@@ -388,7 +389,7 @@ type status struct {
 func (c *cluster) awaitNoLag() {
 	c.t.Helper()
 	var last string
-	eventually(c.t, time.Minute, func() string { return "lag in " + last }, func() bool {
+	poll.UntilOrReport(c.t, func() string { return "lag in " + last }, time.Minute, func() bool {
 		r := c.run("cluster", "status", "--json")
 		last = r.stdout + r.stderr
 		var s status

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/internal/testkit/inputs"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
@@ -99,7 +100,7 @@ tmp_dir = "%s/tmp"
 			return
 		}
 		// Podman cleans up after each container in a process of its own, which may still write.
-		eventually(s.t, time.Minute, text(dir+" is left"), func() bool { return os.RemoveAll(dir) == nil })
+		poll.Until(s.t, dir+" is left", time.Minute, func() bool { return os.RemoveAll(dir) == nil })
 	})
 }
 
@@ -119,7 +120,7 @@ func (s *site) sh(script string) string {
 // await repeats a script until it ends with 0. If it never does, why is run to say more.
 func (s *site) await(script, why string) {
 	s.t.Helper()
-	eventually(s.t, 2*time.Minute, func() string { return script + "\n" + s.sh(why+" 2>&1 || true") }, func() bool {
+	poll.UntilOrReport(s.t, func() string { return script + "\n" + s.sh(why+" 2>&1 || true") }, 2*time.Minute, func() bool {
 		p := s.hub.launch(s.admin.command(block{script: script}))
 		return p.await(time.Minute) && p.code() == 0
 	})

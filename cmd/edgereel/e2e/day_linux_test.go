@@ -13,10 +13,10 @@ import (
 
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/internal/chaos/continents"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/released"
 	"github.com/edgereel/edgereel/internal/testkit/servers"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
-	"github.com/edgereel/edgereel/internal/util/wait"
 )
 
 // These variables change the working day; see CONTRIBUTING.md.
@@ -251,20 +251,16 @@ func (d *day) awaitWithin(timeout time.Duration, what string, check func() error
 	if d.script.continents {
 		timeout *= 2 // admitting a voter takes many round trips for each shard
 	}
-	ctx, cancel := context.WithTimeout(d.ctx, timeout)
-	defer cancel()
-	for {
+	poll.Schedule{Limit: timeout, Interval: 100 * time.Millisecond}.NoError(d.t, d.act+": "+what, func() error {
 		for node, p := range d.hand {
 			if p.ended() {
 				d.t.Fatalf("%s: node %s exited with code %d", d.act, node, p.code())
 			}
 		}
 		err := check()
-		if err == nil {
-			return
+		if err != nil && d.ctx.Err() != nil {
+			d.t.Fatalf("%s: waiting for %s: %v (%v)", d.act, what, err, context.Cause(d.ctx))
 		}
-		if !wait.For(ctx, 100*time.Millisecond) {
-			d.t.Fatalf("%s: waiting for %s: %v (%v)", d.act, what, err, context.Cause(ctx))
-		}
-	}
+		return err
+	})
 }

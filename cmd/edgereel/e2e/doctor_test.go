@@ -23,6 +23,7 @@ import (
 	"github.com/edgereel/edgereel/internal/cluster/keystore"
 	"github.com/edgereel/edgereel/internal/cluster/provision"
 	"github.com/edgereel/edgereel/internal/testkit/binaries"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/internal/util/secretfile"
 	"github.com/edgereel/edgereel/node/config"
@@ -93,7 +94,7 @@ func TestLong_Doctor(t *testing.T) {
 			p.awaitSteps(3, 3, time.Time{})
 			c.make(h)
 			began, first := time.Now(), ""
-			eventually(t, 90*time.Second, func() string { return "the doctor names first: " + first }, func() bool {
+			poll.UntilOrReport(t, func() string { return "the doctor names first: " + first }, 90*time.Second, func() bool {
 				var report struct {
 					Findings []struct{ Check, Says string }
 				}

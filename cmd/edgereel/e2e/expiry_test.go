@@ -13,6 +13,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/games"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
@@ -66,7 +67,7 @@ func (c *cluster) changeBrand(change *edgereelv1.SetBrandRequest) {
 	c.t.Helper()
 	change.Reason = "test"
 	var err error
-	eventually(c.t, time.Minute, func() string { return err.Error() }, func() bool {
+	poll.UntilOrReport(c.t, func() string { return err.Error() }, time.Minute, func() bool {
 		_, err = c.client.Operator(c.file.OperatorToken).SetBrand(c.t.Context(), change)
 		return err == nil
 	})
@@ -108,7 +109,7 @@ func (c *cluster) abandonBeforeFailover(p purse) {
 	}
 	kill(c.t, c.pidOf(bought.GetPosition().GetNode()))
 	c.changeBrand(&edgereelv1.SetBrandRequest{AbandonedAfterMs: new(int64(1000))})
-	eventually(c.t, 2*time.Minute, func() string { return "the session is still open" }, func() bool {
+	poll.Until(c.t, "the session is still open", 2*time.Minute, func() bool {
 		found, err := c.client.Player(p.token, p.wallet).GetWallet(c.t.Context(), false)
 		return err == nil && len(found.GetWallet().GetSessions()) == 1
 	})

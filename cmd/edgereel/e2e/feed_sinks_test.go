@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/servers"
 )
 
@@ -199,7 +200,7 @@ func (s *feedSinks) awaitLedger(v verdict, service *process) []string {
 	s.t.Helper()
 	var events []feedEvent
 	var err error
-	eventually(s.t, 2*time.Minute, func() string { return fmt.Sprintf("%v\n%s", err, &service.stderr) }, func() bool {
+	poll.UntilOrReport(s.t, func() string { return fmt.Sprintf("%v\n%s", err, &service.stderr) }, 2*time.Minute, func() bool {
 		events = s.follow()
 		err = s.compareEvents(events)
 		return err == nil

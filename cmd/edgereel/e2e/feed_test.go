@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/servers"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
@@ -38,7 +39,7 @@ func TestChangeFeed(t *testing.T) {
 
 	s.configure("--for", "10s")
 	first := s.startService()
-	eventually(t, 2*time.Minute, first.stderr.String, func() bool { return strings.Contains(first.stderr.String(), "token_expired") })
+	poll.UntilOrReport(t, first.stderr.String, 2*time.Minute, func() bool { return strings.Contains(first.stderr.String(), "token_expired") })
 	s.configure()
 	fromHead := []string{"--from-head", "--cursor-file", "heads"}
 	old := s.follow(fromHead...)
@@ -70,7 +71,7 @@ func TestChangeFeed(t *testing.T) {
 	})
 	s.ok(s.run("backup", "now"))
 	earlier := filepath.Join(t.TempDir(), "backup")
-	eventually(t, time.Minute, text("the backup cannot be copied"), func() bool { return os.RemoveAll(earlier) == nil && os.CopyFS(earlier, os.DirFS(target)) == nil })
+	poll.Until(t, "the backup cannot be copied", time.Minute, func() bool { return os.RemoveAll(earlier) == nil && os.CopyFS(earlier, os.DirFS(target)) == nil })
 	play()
 	before := s.awaitComplete(rounds+60, first)
 	for _, p := range []*process{first, second, live} {
@@ -94,10 +95,10 @@ func TestChangeFeed(t *testing.T) {
 	_, duplicates := s.deliveries()
 	duplicates += len(s.follow("--shard", "1", "--operator", "acme"))
 	s.ok(s.runAny("analytics", "replay", "--config", "analytics.yaml", "--webhook", "acme", "--after", "1:0"))
-	eventually(t, time.Minute, text("the replay is incomplete"), func() bool { _, n := s.deliveries(); return n >= duplicates })
+	poll.Until(t, "the replay is incomplete", time.Minute, func() bool { _, n := s.deliveries(); return n >= duplicates })
 
 	s.ok(s.run("cluster", "revoke", "holder", "analytics"))
-	eventually(t, time.Minute, first.stderr.String, func() bool { return strings.Contains(first.stderr.String(), "token_revoked") })
+	poll.UntilOrReport(t, first.stderr.String, time.Minute, func() bool { return strings.Contains(first.stderr.String(), "token_revoked") })
 
 	s.followAsSigningOperator()
 }
@@ -120,7 +121,7 @@ func (s *feedSinks) underPlay(live *process, faults func(awaitRounds func())) in
 	awaitRounds := func() {
 		printed := func() int { return strings.Count(live.stdout.String(), `"closes_round"`) }
 		want := printed() + 100
-		eventually(s.t, 2*time.Minute, players.stderr.String, func() bool { return printed() >= want })
+		poll.UntilOrReport(s.t, players.stderr.String, 2*time.Minute, func() bool { return printed() >= want })
 	}
 	awaitRounds()
 	faults(awaitRounds)
@@ -144,7 +145,7 @@ func (s *feedSinks) interrupt(server *servers.Server, otherSink func() []string,
 func (s *feedSinks) awaitGrowth(sink func() []string) {
 	s.t.Helper()
 	before := len(sink())
-	eventually(s.t, 2*time.Minute, text("a sink gets no events"), func() bool { return len(sink()) > before })
+	poll.Until(s.t, "a sink gets no events", 2*time.Minute, func() bool { return len(sink()) > before })
 }
 
 func (s *feedSinks) followAsSigningOperator() {
@@ -155,7 +156,7 @@ func (s *feedSinks) followAsSigningOperator() {
 	file.OperatorToken = s.ok(s.run("cluster", "token", "acme", "--role", "operator"))
 	s.ok(s.run("operator", "access", "acme", "--add-key", "signing.pub.pem", "--require-signatures", "true"))
 	s.must(clusterfile.Write(file.Path, file))
-	eventually(s.t, time.Minute, text("an unsigned request is served"), func() bool {
+	poll.Until(s.t, "an unsigned request is served", time.Minute, func() bool {
 		return strings.Contains(s.run("ledger", "follow", "--until-head").stderr, "signature_missing")
 	})
 	file.SigningKey = filepath.Join(s.home, "signing.pem")
@@ -202,7 +203,7 @@ func TestLong_ChangeFeedGuide(t *testing.T) {
 	// The service gets a free port, and replaces the shell so that the test can end it.
 	script := strings.NewReplacer("parquet:", "admin: "+h.address("analytics")+"\nparquet:", "edgereel ", "exec edgereel ", " &", "").Replace(blocks[1][1])
 	service := launch(t, shell(script), syscall.SIGTERM)
-	eventually(t, time.Minute, func() string { return string(out) + service.stderr.String() }, func() bool {
+	poll.UntilOrReport(t, func() string { return string(out) + service.stderr.String() }, time.Minute, func() bool {
 		out, err = shell(blocks[2][1]).CombinedOutput()
 		return err == nil && strings.Contains(string(out), "comet-spins")
 	})

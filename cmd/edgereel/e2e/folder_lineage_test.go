@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/internal/backup/lineage"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 )
 
 // lineageRow is one cluster in the lineage of `backup list`.
@@ -30,7 +31,7 @@ func writeLineage(h *hosts) []lineageRow {
 	h.must(err)
 	h.onBackup(h.dir, "declare", status.GetCluster(), "--as", "takeover", "--allow-known-seeds", "--yes")
 	for _, node := range h.others("") {
-		eventually(h.t, time.Minute, text(node+" has not stored the lineage"), func() bool {
+		poll.Until(h.t, node+" has not stored the lineage", time.Minute, func() bool {
 			tree, err := lineage.Load(h.path(node, "data"))
 			return err == nil && tree.Len() >= 3 && tree.ReplacedBy("mistake") != ""
 		})
@@ -54,7 +55,7 @@ func (h *hosts) expectLineage(dir string, want []lineageRow) {
 		}
 	}
 	var got []lineageRow
-	eventually(h.t, time.Minute, func() string { return fmt.Sprintf("the lineage is %+v, want %+v", got, want) }, func() bool {
+	poll.UntilOrReport(h.t, func() string { return fmt.Sprintf("the lineage is %+v, want %+v", got, want) }, time.Minute, func() bool {
 		got = h.listLineage(dir)
 		return !slices.ContainsFunc(want, func(r lineageRow) bool { return !slices.Contains(got, r) })
 	})

@@ -14,6 +14,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 )
 
 // sandboxDir holds the books of a dev cluster's seamless casino.
@@ -70,7 +71,7 @@ func (h *hosts) sandboxOutbox() []*edgereelv1.OutboxItem {
 
 func (h *hosts) awaitEmptyOutbox() {
 	h.t.Helper()
-	eventually(h.t, time.Minute, func() string { return fmt.Sprint("the outbox has ", h.sandboxOutbox()) }, func() bool { return len(h.sandboxOutbox()) == 0 })
+	poll.UntilOrReport(h.t, func() string { return fmt.Sprint("the outbox has ", h.sandboxOutbox()) }, time.Minute, func() bool { return len(h.sandboxOutbox()) == 0 })
 }
 
 // bookingsOf returns the rows for an item in the books of the casino in dir.

@@ -9,6 +9,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/released"
 )
 
@@ -72,7 +73,7 @@ func (h *hosts) awaitCheckpoints() {
 	for _, name := range h.others("") {
 		voter, err := h.client.Node(name, h.file.OperatorToken)
 		h.must(err)
-		eventually(h.t, time.Minute, func() string { return name + " signs no checkpoint: " + err.Error() }, func() bool {
+		poll.UntilOrReport(h.t, func() string { return name + " signs no checkpoint: " + err.Error() }, time.Minute, func() bool {
 			var heads *edgereelv1.GetShardsResponse
 			heads, err = voter.GetShards(h.t.Context())
 			for _, head := range heads.GetShards() {

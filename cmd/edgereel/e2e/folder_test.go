@@ -17,6 +17,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/internal/cluster/provision"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/released"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/wallet"
@@ -177,7 +178,7 @@ func TestOpensEarlierFolders(t *testing.T) {
 		c.shards = 3 + k.AddedShards
 		c.keeps(k)
 		if r.LedgerVersion < int(wallet.Version) {
-			eventually(t, time.Minute, text("the newest version is not active"), func() bool { return c.risen() == len(c.file.Nodes)+k.AddedShards })
+			poll.Until(t, "the newest version is not active", time.Minute, func() bool { return c.risen() == len(c.file.Nodes)+k.AddedShards })
 		}
 		c.awaitExpiry(k)
 		c.keeps(k)
@@ -279,7 +280,7 @@ func (c *cluster) awaitExpiry(k *kept) {
 		return
 	}
 	for _, stored := range k.Wallets {
-		eventually(c.t, time.Minute, text("an expired session of "+stored.Wallet+" is still open"), func() bool {
+		poll.Until(c.t, "an expired session of "+stored.Wallet+" is still open", time.Minute, func() bool {
 			now, err := c.client.Operator(c.file.OperatorToken).GetWallet(c.t.Context(), stored.Wallet, false)
 			return err == nil && !slices.ContainsFunc(now.GetWallet().GetSessions(), func(s *edgereelv1.Session) bool { return s.GetOpenRound() == nil })
 		})

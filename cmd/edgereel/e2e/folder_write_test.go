@@ -15,6 +15,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/released"
 )
 
@@ -138,7 +139,7 @@ func TestWriteFolder(t *testing.T) {
 			reverse("chargeback-", "in-")
 		}
 	}
-	eventually(t, time.Minute, text("no snapshot"), func() bool { return len(snapshots()) > 0 })
+	poll.Until(t, "no snapshot", time.Minute, func() bool { return len(snapshots()) > 0 })
 	k.OwedWin = encoded(t, leaveWinInOutbox(h, s))
 	k.Lineage = writeLineage(h)
 	audited := h.openPurse("paula")

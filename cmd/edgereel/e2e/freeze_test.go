@@ -20,6 +20,7 @@ import (
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/transport"
 )
@@ -97,7 +98,7 @@ func (c *cluster) makeLead(name string, shard uint32) {
 		}
 		pid := c.pidOf(present)
 		signalPID(c.t, pid, syscall.SIGTERM)
-		eventually(c.t, 30*time.Second, text(present+" does not stop"), func() bool { return gone(pid) })
+		poll.Until(c.t, present+" does not stop", 30*time.Second, func() bool { return gone(pid) })
 		c.startNode(present)
 		c.awaitCaughtUp(present)
 	}
@@ -164,7 +165,7 @@ func thaw(t *testing.T, c *cluster, old string) {
 		a.workers.Go(func() { a.reads(ctx, service) })
 		a.workers.Go(func() { a.plays(ctx, service) })
 	}
-	eventually(t, 10*time.Second, text("callers do not ask"), func() bool { return int(a.asked.Load()) == 2*len(services) })
+	poll.Until(t, "callers do not ask", 10*time.Second, func() bool { return int(a.asked.Load()) == 2*len(services) })
 	signalPID(t, node.PID, syscall.SIGCONT)
 	thawed = true
 	a.workers.Wait()

@@ -14,6 +14,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/servers"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
@@ -43,7 +44,7 @@ func TestLong_ReportsAgreeWithTheManualsQueries(t *testing.T) {
 				tool = `"$DUCKDB" -csv -noheader`
 			}
 			var out []byte
-			eventually(t, time.Minute, func() string { return fmt.Sprintf("the report has %d, but %s returns\n%s", ggrMinor, page, out) }, func() bool {
+			poll.UntilOrReport(t, func() string { return fmt.Sprintf("the report has %d, but %s returns\n%s", ggrMinor, page, out) }, time.Minute, func() bool {
 				out, err = r.command(block{script: tool + ` -c "$QUERY"`}, "QUERY="+query[1]).CombinedOutput()
 				return err == nil && sumLastColumn(string(out)) == ggrMinor
 			})
@@ -97,7 +98,7 @@ func (r *reader) revenueAfterJackpot() (ggrMinor int64) {
 		turnoverMinor += played.StakeMinor
 		ggrMinor += played.StakeMinor - played.WinMinor
 		var report edgereelv1.GetRevenueResponse
-		eventually(r.t, time.Minute, func() string { return fmt.Sprintf("the report lacks the GGR %d: %s", ggrMinor, out) }, func() bool {
+		poll.UntilOrReport(r.t, func() string { return fmt.Sprintf("the report lacks the GGR %d: %s", ggrMinor, out) }, time.Minute, func() bool {
 			out, err = r.command(block{script: "edgereel report revenue --by brand --json"}).Output()
 			return err == nil && json.Unmarshal(out, &report) == nil && len(report.GetRows()) == 1 &&
 				report.GetRows()[0].GetTurnoverMinor() == turnoverMinor && report.GetRows()[0].GetGgrMinor() == ggrMinor

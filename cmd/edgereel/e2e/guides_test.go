@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
@@ -67,7 +68,7 @@ func followTutorial(t *testing.T, bin, page string) {
 		switch {
 		case strings.Contains(b.script, "studio preview"):
 			preview := launch(t, cmd, syscall.SIGINT)
-			eventually(t, 2*time.Minute, preview.stderr.String, func() bool { return strings.Contains(preview.stdout.String(), "Press Ctrl-C") })
+			poll.UntilOrReport(t, preview.stderr.String, 2*time.Minute, func() bool { return strings.Contains(preview.stdout.String(), "Press Ctrl-C") })
 			preview.end(t, syscall.SIGINT)
 		case b.kind == "dev":
 			r.startDev(b)

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/internal/cluster/provision"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/node/config"
 )
 
@@ -114,7 +115,7 @@ func (h *hosts) end(node string) { h.hand[node].end(h.t, syscall.SIGTERM) }
 
 func (h *hosts) awaitLog(node, words string) {
 	h.t.Helper()
-	eventually(h.t, 3*time.Minute, text(node+" does not log "+words), func() bool {
+	poll.Until(h.t, node+" does not log "+words, 3*time.Minute, func() bool {
 		log, _ := os.ReadFile(h.logFile(node))
 		return strings.Contains(string(log), words)
 	})
@@ -147,7 +148,7 @@ func (h *hosts) awaitVoters(want ...string) {
 		Voters []string
 	}
 	var r result
-	eventually(h.t, time.Minute, func() string { return r.stdout + r.stderr }, func() bool {
+	poll.UntilOrReport(h.t, func() string { return r.stdout + r.stderr }, time.Minute, func() bool {
 		var status struct {
 			Shards   []group
 			Registry group

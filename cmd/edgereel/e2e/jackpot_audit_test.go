@@ -11,6 +11,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/chaos/verify"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
@@ -27,7 +28,7 @@ func TestLong_PagesJackpotAudit(t *testing.T) {
 		return list.GetWins()
 	}
 	var round string
-	eventually(t, time.Minute, text("nobody wins a jackpot"), func() bool {
+	poll.Until(t, "nobody wins a jackpot", time.Minute, func() bool {
 		c.ask(new(any), "play", "--game", "harbor-lines", "--players", "3", "--rounds", "30")
 		if list := wins(); len(list) > 0 {
 			round = list[0].GetRound()
@@ -55,6 +56,6 @@ func TestLong_PagesJackpotAudit(t *testing.T) {
 		t.Errorf("an idle cluster: %+v", report.Jackpots)
 	}
 	launch(t, c.command("play", "--game", "harbor-lines", "--players", "30", "--rounds", "100000", "--cluster", filepath.Join(c.dir, "cluster.json")), syscall.SIGKILL)
-	eventually(t, time.Minute, text("the players win nothing"), func() bool { return len(wins()) > report.Jackpots.Wins+20 })
+	poll.Until(t, "the players win nothing", time.Minute, func() bool { return len(wins()) > report.Jackpots.Wins+20 })
 	says("The ledger is right.", "ledger", "verify")
 }

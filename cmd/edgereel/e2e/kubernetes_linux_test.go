@@ -12,9 +12,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/s3test"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
-	"github.com/edgereel/edgereel/internal/util/wait"
 )
 
 const kubeTimeout = 6 * time.Minute
@@ -165,14 +165,16 @@ func (c *kubeCluster) setValues(region, flags string) {
 	c.run("helm upgrade edgereel deploy/helm/edgereel --reuse-values --kube-context " + region + " " + flags)
 }
 
+// await polls check until it returns nil. It fails early if the test has failed.
 func (c *kubeCluster) await(check func() error) {
 	c.t.Helper()
-	deadline := time.Now().Add(kubeTimeout)
-	for err := check(); err != nil; err = check() {
-		if c.t.Failed() || time.Now().After(deadline) || !wait.For(c.t.Context(), time.Second) {
+	poll.Schedule{Limit: kubeTimeout, Interval: time.Second}.NoError(c.t, "the cluster", func() error {
+		err := check()
+		if err != nil && c.t.Failed() {
 			c.t.Fatal(err)
 		}
-	}
+		return err
+	})
 }
 
 // awaitPods waits until a component has one of the given numbers of pods, and all are ready.

@@ -18,6 +18,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/released"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
@@ -75,7 +76,7 @@ func tryTable(t *testing.T, sizeMiB int) map[string]int {
 		t.Errorf("some steps were not replayed with the table: %s", out)
 	}
 	x.awaitLoaded(leader, 2)
-	eventually(t, 20*time.Minute, text("the table is not in the backup"), func() bool {
+	poll.Until(t, "the table is not in the backup", 20*time.Minute, func() bool {
 		found, _ := filepath.Glob(filepath.Join(target, "*", "*", "blobs", x.digest+".json"))
 		return len(found) > 0 && strings.Count(x.runAny("backup", "list", "--target", target).stdout, " complete") == x.shards+1
 	})
@@ -169,7 +170,7 @@ func (x *tableTrial) pushWithInterruption() {
 	x.join(edge, "edge")
 	args := x.pushArgs(edge)
 	first := launch(x.t, x.command(args...), syscall.SIGKILL)
-	eventually(x.t, 20*time.Minute, first.stderr.String, func() bool {
+	poll.UntilOrReport(x.t, first.stderr.String, 20*time.Minute, func() bool {
 		partial, _ := filepath.Glob(x.path("*", "data", "blobs", "partial", x.digest+".*"))
 		info, err := os.Stat(cmp.Or(partial...))
 		return err == nil && info.Size() > x.bytes/4 || first.ended()
@@ -191,7 +192,7 @@ func (x *tableTrial) goLive() {
 }
 
 func (x *tableTrial) awaitLoaded(node string, times int) {
-	eventually(x.t, 20*time.Minute, text(node+" has not loaded the table"), func() bool {
+	poll.Until(x.t, node+" has not loaded the table", 20*time.Minute, func() bool {
 		loaded := 0
 		for line := range strings.Lines(string(readFile(x.t, x.logFile(node)))) {
 			if strings.Contains(line, "game loaded") && strings.Contains(line, x.digest) {

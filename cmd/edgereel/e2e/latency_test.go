@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/chaos/history"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 )
 
 // measure makes a change, sees three players go on, and logs how long their steps took
@@ -16,7 +17,7 @@ func (p *playing) measure(name string, window time.Duration, change func()) {
 	began := time.Now()
 	change()
 	took := time.Since(began)
-	eventually(p.t, window+time.Minute, p.stderr.String, func() bool {
+	poll.UntilOrReport(p.t, p.stderr.String, window+time.Minute, func() bool {
 		played := p.look()
 		return played[len(played)-1].CallNS > began.Add(window).UnixNano()
 	})

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/released"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
@@ -39,7 +40,7 @@ func TestLong_LostSegment(t *testing.T) {
 	await := func(code int, words, command string) {
 		t.Helper()
 		var r result
-		eventually(t, time.Minute, func() string { return fmt.Sprintln(command, "exits with", r.code, r.stdout, r.stderr) }, func() bool {
+		poll.UntilOrReport(t, func() string { return fmt.Sprintln(command, "exits with", r.code, r.stdout, r.stderr) }, time.Minute, func() bool {
 			r = h.run(strings.Fields(command)...)
 			return r.code == code && strings.Contains(r.stdout, words)
 		})

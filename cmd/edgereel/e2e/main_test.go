@@ -8,7 +8,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/edgereel/edgereel/internal/testkit/binaries"
 	"github.com/edgereel/edgereel/internal/testkit/inputs"
@@ -53,18 +52,3 @@ func environment(home string, extra ...string) []string {
 	}
 	return append(append(env, "HOME="+home, "XDG_CACHE_HOME="+filepath.Join(home, ".cache")), extra...)
 }
-
-// eventually waits for a condition. what explains the state at the limit.
-func eventually(t *testing.T, limit time.Duration, what func() string, condition func() bool) {
-	t.Helper()
-	tick := time.NewTicker(20 * time.Millisecond)
-	defer tick.Stop()
-	for deadline := time.Now().Add(limit); !condition(); <-tick.C {
-		if time.Now().After(deadline) {
-			t.Fatalf("not within %s: %s", limit, what())
-		}
-	}
-}
-
-// text is a description that does not change.
-func text(s string) func() string { return func() string { return s } }

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
@@ -30,7 +31,7 @@ func (c *cluster) givesUpJoin(name string) {
 	}
 	before := removals()
 	var err error
-	eventually(c.t, 30*time.Second, func() string { return fmt.Sprint("it is not let in: ", err) }, func() bool {
+	poll.UntilOrReport(c.t, func() string { return fmt.Sprint("it is not let in: ", err) }, 30*time.Second, func() bool {
 		_, err = c.nodes[others[0]].AddVoter(c.t.Context(), 1, name)
 		return err == nil
 	})
@@ -89,7 +90,7 @@ func TestLostDisk(t *testing.T) {
 		t.Fatal(err)
 	}
 	join := launch(t, c.command("cluster", "join", "--config", config, "--json", "--cluster", filepath.Join(c.dir, "cluster.json")), syscall.SIGKILL)
-	eventually(t, 30*time.Second, func() string { return "join says " + join.stderr.String() }, func() bool {
+	poll.UntilOrReport(t, func() string { return "join says " + join.stderr.String() }, 30*time.Second, func() bool {
 		return strings.Contains(join.stderr.String(), "start the node now")
 	})
 	c.startNode(victim)

@@ -14,6 +14,7 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/internal/testkit/openapitest"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 )
 
 // jsonReply holds the fields that tests read from an error or a launch response.
@@ -47,7 +48,7 @@ func (c *cluster) postJSON(address, procedure, bearer, body string) (reply jsonR
 // test, which has no analytics service and no URL for games.
 func (c *cluster) checkDocumentedResponses(round *edgereelv1.ReportedRound) {
 	succeed := func(procedure, bearer, body string) (reply jsonReply) {
-		eventually(c.t, time.Minute, func() string { return procedure + ": " + reply.Message }, func() bool {
+		poll.UntilOrReport(c.t, func() string { return procedure + ": " + reply.Message }, time.Minute, func() bool {
 			reply = c.postJSON(c.file.Nodes[0].API, procedure, bearer, body)
 			return reply.Message == ""
 		})

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/gamelogic/record"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
@@ -60,7 +61,7 @@ func TestLongOpenAPI_GeneratedClientPlaysARound(t *testing.T) {
 func (c *cluster) fetchOpenAPI() []byte {
 	c.t.Helper()
 	var origin string
-	eventually(c.t, time.Minute, func() string { return "dev printed no link" }, func() (found bool) {
+	poll.Until(c.t, "dev printed no link", time.Minute, func() (found bool) {
 		origin, _, found = strings.Cut(printedLink.FindString(c.dev.stdout.String()), "/#")
 		return found
 	})

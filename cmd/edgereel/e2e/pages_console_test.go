@@ -13,6 +13,7 @@ import (
 	_ "modernc.org/sqlite" // registers the driver
 
 	"github.com/edgereel/edgereel/internal/testkit/inputs"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
@@ -35,7 +36,7 @@ func TestPages_SupportAgent(t *testing.T) {
 	tier.CI(t)
 	run := pageTests(t)
 	c := startCluster(t, t.TempDir())
-	eventually(t, time.Minute, text("the ledger version is not active"), func() bool { return c.risen() >= len(c.file.Nodes) })
+	poll.Until(t, "the ledger version is not active", time.Minute, func() bool { return c.risen() >= len(c.file.Nodes) })
 	inputs.Files(t, "../../../docs/reference/access.md")
 	env := c.consoleTokens(t, map[string]string{
 		"SUPPORT":    "carla --operator demo --role support --login",
@@ -66,7 +67,7 @@ func TestLong_PagesBackOffice(t *testing.T) {
 	tier.Long(t)
 	run := pageTests(t)
 	c := startCluster(t, t.TempDir())
-	eventually(t, time.Minute, text("the ledger version is not active"), func() bool { return c.risen() >= len(c.file.Nodes) })
+	poll.Until(t, "the ledger version is not active", time.Minute, func() bool { return c.risen() >= len(c.file.Nodes) })
 	c.ask(new(any), "operator", "create", "zenith", "--jurisdiction", "demo", "--reason", "test")
 	env := c.consoleTokens(t, map[string]string{
 		"OPERATOR": "support --operator demo --role operator",
@@ -92,6 +93,6 @@ func TestLong_PagesWithoutReports(t *testing.T) {
 	tier.Long(t)
 	run := pageTests(t)
 	c := startClusterOf(t, program(t), t.TempDir(), nil, "--no-reports")
-	eventually(t, time.Minute, text("the ledger version is not active"), func() bool { return c.risen() >= len(c.file.Nodes) })
+	poll.Until(t, "the ledger version is not active", time.Minute, func() bool { return c.risen() >= len(c.file.Nodes) })
 	run(c.dev, "no-reports.test.js")
 }

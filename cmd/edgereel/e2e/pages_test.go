@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/internal/testkit/inputs"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
@@ -34,7 +35,7 @@ func pageTests(t *testing.T) func(p *process, file string, env ...string) {
 	declareTypeScriptClient(t)
 	return func(p *process, file string, env ...string) {
 		t.Helper()
-		eventually(t, 2*time.Minute, p.stderr.String, func() bool { return printedLink.MatchString(p.stdout.String()) })
+		poll.UntilOrReport(t, p.stderr.String, 2*time.Minute, func() bool { return printedLink.MatchString(p.stdout.String()) })
 		cmd := exec.CommandContext(t.Context(), node, "--test", "--test-reporter=tap", "test/"+file)
 		cmd.Dir = webFolder
 		cmd.Env = append(append(os.Environ(), env...), "EDGEREEL_CHROMIUM="+chromium, "EDGEREEL_LINK="+printedLink.FindString(p.stdout.String()))
@@ -64,7 +65,7 @@ func TestLong_PagesPlayers(t *testing.T) {
 	tier.Long(t)
 	run := pageTests(t)
 	c := startCluster(t, t.TempDir())
-	eventually(t, time.Minute, text("the ledger version is not active"), func() bool { return c.risen() >= len(c.file.Nodes) })
+	poll.Until(t, "the ledger version is not active", time.Minute, func() bool { return c.risen() >= len(c.file.Nodes) })
 	run(c.dev, "players.test.js", "EDGEREEL_TRUSTED_KEYS="+c.trustedKeys(t, "browser"))
 }
 
@@ -74,7 +75,7 @@ func TestLong_PagesVisit(t *testing.T) {
 	tier.Long(t)
 	run := pageTests(t)
 	c := startCluster(t, t.TempDir())
-	eventually(t, time.Minute, text("the ledger version is not active"), func() bool { return c.risen() >= len(c.file.Nodes) })
+	poll.Until(t, "the ledger version is not active", time.Minute, func() bool { return c.risen() >= len(c.file.Nodes) })
 	run(c.dev, "visit.test.js")
 	run(c.dev, "random-input.test.js")
 }
@@ -84,7 +85,7 @@ func TestLong_PagesPrizes(t *testing.T) {
 	tier.Long(t)
 	run := pageTests(t)
 	c := startCluster(t, t.TempDir())
-	eventually(t, time.Minute, text("the ledger version is not active"), func() bool { return c.risen() >= len(c.file.Nodes) })
+	poll.Until(t, "the ledger version is not active", time.Minute, func() bool { return c.risen() >= len(c.file.Nodes) })
 	run(c.dev, "bonus.test.js")
 	run(c.dev, "jackpot.test.js")
 }
@@ -92,7 +93,7 @@ func TestLong_PagesPrizes(t *testing.T) {
 func pages(t *testing.T, rounds string) {
 	run := pageTests(t)
 	c := startCluster(t, t.TempDir())
-	eventually(t, time.Minute, text("seeds are not committed ahead"), func() bool { return c.risen() >= len(c.file.Nodes) })
+	poll.Until(t, "seeds are not committed ahead", time.Minute, func() bool { return c.risen() >= len(c.file.Nodes) })
 	c.ask(new(any), "play", "--game", "lantern-ways", "--players", "3", "--stake", "10", "--rounds", rounds)
 	auditor := c.runAny("cluster", "token", "ann", "--role", "auditor", "--config", filepath.Join(c.dir, "nodes", "eu-west-1", "node.yaml"))
 	env := []string{"EDGEREEL_TRUSTED_KEYS=" + c.trustedKeys(t, "browser"), "EDGEREEL_AUDITOR_TOKEN=" + strings.TrimSpace(auditor.stdout), "EDGEREEL_ROUNDS=" + rounds}
@@ -131,7 +132,7 @@ func TestPages_Preview(t *testing.T) {
 	}
 	c := &cluster{t: t, bin: program(t), home: t.TempDir()}
 	p := launch(t, c.command("studio", "preview", module), syscall.SIGTERM)
-	eventually(t, 2*time.Minute, p.stderr.String, func() bool { return printedClient.MatchString(p.stdout.String()) })
+	poll.UntilOrReport(t, p.stderr.String, 2*time.Minute, func() bool { return printedClient.MatchString(p.stdout.String()) })
 	run(p, "preview.test.js", "EDGEREEL_PRINTED_CLIENT="+printedClient.FindString(p.stdout.String()))
 	signalPID(t, p.pid(), syscall.SIGINT)
 	if !p.await(time.Minute) || p.code() != 0 {

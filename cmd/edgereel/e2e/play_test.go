@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/chaos/history"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 )
 
 // playing is an `edgereel play` that runs, and its history so far.
@@ -113,10 +114,10 @@ func (p *playing) awaitSteps(players, count int, since time.Time) {
 	})
 }
 
-// wait is eventually for something that needs the play to go on.
+// wait polls a condition, and fails early if the play ends.
 func (p *playing) wait(what func() string, condition func() bool) {
 	p.t.Helper()
-	eventually(p.t, time.Minute, what, func() bool {
+	poll.UntilOrReport(p.t, what, time.Minute, func() bool {
 		if condition() {
 			return true
 		}

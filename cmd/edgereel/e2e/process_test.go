@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/util/child"
 )
 
@@ -127,7 +128,7 @@ func signalPID(t *testing.T, pid int, signal syscall.Signal) {
 func kill(t *testing.T, pid int) {
 	t.Helper()
 	signalPID(t, pid, syscall.SIGKILL)
-	eventually(t, 10*time.Second, text("a killed process is left"), func() bool { return gone(pid) })
+	poll.Until(t, "a killed process is left", 10*time.Second, func() bool { return gone(pid) })
 }
 
 // gone tells whether no process has this id.

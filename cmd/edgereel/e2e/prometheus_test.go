@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/internal/cluster/provision"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
@@ -52,7 +53,7 @@ func TestLong_Prometheus(t *testing.T) {
 	variables := strings.NewReplacer("$cluster", "prod", "$__rate_interval", "1m")
 	for _, panel := range dashboard.Panels {
 		for _, target := range panel.Targets {
-			eventually(t, time.Minute, text("the panel is empty: "+panel.Title), func() bool {
+			poll.Until(t, "the panel is empty: "+panel.Title, time.Minute, func() bool {
 				return len(p.query(variables.Replace(target.Expr))) > 0 || slices.Contains(empty, panel.Title)
 			})
 		}
@@ -60,7 +61,7 @@ func TestLong_Prometheus(t *testing.T) {
 	p.awaitSilence()
 	signalPID(t, playing.pid(), syscall.SIGINT)
 	playing.finish(1)
-	eventually(t, time.Minute, text("the rules do not detect a single region"), func() bool { return len(regional.query("edgereel:regional offset 5s")) == 1 })
+	poll.Until(t, "the rules do not detect a single region", time.Minute, func() bool { return len(regional.query("edgereel:regional offset 5s")) == 1 })
 	regional.awaitSilence()
 
 	kill(t, c.pidOf("us-east-1"))
@@ -116,7 +117,7 @@ func startPrometheus(t *testing.T, c *cluster, omitted ...string) prometheus {
 	}
 	cmd := exec.Command("prometheus", "--config.file", path, "--storage.tsdb.path", filepath.Join(dir, "data"), "--web.listen-address", p.address) //nolint:noctx // launch ends it
 	server := launch(t, cmd, syscall.SIGTERM)
-	eventually(t, time.Minute, server.stderr.String, func() bool { return strings.Contains(server.stderr.String(), "Server is ready") })
+	poll.UntilOrReport(t, server.stderr.String, time.Minute, func() bool { return strings.Contains(server.stderr.String(), "Server is ready") })
 	return p
 }
 
@@ -149,7 +150,7 @@ func (p prometheus) query(expr string) (series []map[string]string) {
 
 func (p prometheus) awaitSilence() {
 	p.t.Helper()
-	eventually(p.t, time.Minute, func() string { return fmt.Sprint("a healthy cluster has the alerts ", p.query("ALERTS")) }, func() bool {
+	poll.UntilOrReport(p.t, func() string { return fmt.Sprint("a healthy cluster has the alerts ", p.query("ALERTS")) }, time.Minute, func() bool {
 		// The disk of this machine is what it is.
 		return len(p.query(`ALERTS{alertname!~"EdgereelDisk(Full|Stalls)"}`)) == 0
 	})
@@ -157,7 +158,7 @@ func (p prometheus) awaitSilence() {
 
 func (p prometheus) awaitAlert(name, state string, count int) {
 	p.t.Helper()
-	eventually(p.t, 3*time.Minute, func() string { return fmt.Sprintf("%s is not %s %d times: %v", name, state, count, p.query("ALERTS")) }, func() bool {
+	poll.UntilOrReport(p.t, func() string { return fmt.Sprintf("%s is not %s %d times: %v", name, state, count, p.query("ALERTS")) }, 3*time.Minute, func() bool {
 		return len(p.query(fmt.Sprintf("ALERTS{alertname=%q, alertstate=%q}", name, state))) == count
 	})
 }

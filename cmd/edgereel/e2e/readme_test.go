@@ -18,6 +18,7 @@ import (
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
 	"github.com/edgereel/edgereel/internal/cluster/provision"
 	"github.com/edgereel/edgereel/internal/testkit/inputs"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
@@ -209,7 +210,7 @@ func (r *reader) startNodes(b block) {
 		r.nodes = append(r.nodes, launch(r.t, r.command(block{kind: b.kind, script: line}), syscall.SIGTERM))
 	}
 	for _, n := range r.nodes {
-		eventually(r.t, time.Minute, func() string { return "a node does not start: " + n.stdout.String() + n.stderr.String() }, func() bool {
+		poll.UntilOrReport(r.t, func() string { return "a node does not start: " + n.stdout.String() + n.stderr.String() }, time.Minute, func() bool {
 			return strings.Contains(n.stdout.String()+n.stderr.String(), `"msg":"node started"`)
 		})
 	}
@@ -245,7 +246,7 @@ func (r *reader) startDev(b block) {
 	r.t.Helper()
 	r.stopDev()
 	r.dev = launch(r.t, r.command(b), syscall.SIGINT)
-	eventually(r.t, time.Minute, func() string { return "dev is not ready: " + r.dev.stderr.String() }, func() bool {
+	poll.UntilOrReport(r.t, func() string { return "dev is not ready: " + r.dev.stderr.String() }, time.Minute, func() bool {
 		if r.dev.ended() {
 			r.t.Fatalf("line %d: dev ended: %v\n%s", b.line, r.dev.err, r.dev.stderr.String())
 		}

@@ -11,6 +11,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
@@ -78,7 +79,7 @@ func TestEdgeWithoutFounders(t *testing.T) {
 	h.file.Nodes = slices.DeleteFunc(h.file.Nodes, func(n clusterfile.Node) bool { return n.Node != "sa-e1" })
 	h.must(clusterfile.Write(h.file.Path, h.file))
 	var r result
-	eventually(t, 15*time.Second, func() string { return r.stdout + r.stderr }, func() bool {
+	poll.UntilOrReport(t, func() string { return r.stdout + r.stderr }, 15*time.Second, func() bool {
 		r = h.run("studio", "releases", "comet-spins")
 		return r.code == 0 && strings.Contains(r.stdout, "live")
 	})

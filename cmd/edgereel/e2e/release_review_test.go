@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/chaos/swap"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/released"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
@@ -58,7 +59,7 @@ func (c *cluster) pushAndDetach(flags ...string) []string {
 	}
 	args := append([]string{"studio", "push", "reviewed.wasm", "--par", "reviewed.json"}, flags...)
 	p := launch(c.t, c.command(args...), syscall.SIGKILL)
-	eventually(c.t, reviewTimeout, p.stderr.String, func() bool {
+	poll.UntilOrReport(c.t, p.stderr.String, reviewTimeout, func() bool {
 		if p.ended() {
 			c.t.Fatalf("the push ended without an estimate:\n%s%s", p.stderr.String(), p.stdout.String())
 		}
@@ -73,7 +74,7 @@ func (c *cluster) pushAndDetach(flags ...string) []string {
 
 func (c *cluster) awaitCheckpoint(node string) {
 	c.t.Helper()
-	eventually(c.t, reviewTimeout, text(node+" has no checkpoint"), func() bool {
+	poll.Until(c.t, node+" has no checkpoint", reviewTimeout, func() bool {
 		files, _ := filepath.Glob(filepath.Join(c.dir, "nodes", node, "data", "checks", strings.Repeat("?", 64)))
 		return len(files) > 0
 	})
@@ -111,7 +112,7 @@ func TestLong_PagesReview(t *testing.T) {
 	tier.Long(t)
 	run, old := pageTests(t), released.V020.Program(t)
 	c := startClusterWith(t, t.TempDir(), append(unprovable("45"), "EDGEREEL_CHECKS_WORKERS=1"))
-	eventually(t, time.Minute, text("the registry's rules are not active"), func() bool {
+	poll.Until(t, "the registry's rules are not active", time.Minute, func() bool {
 		return strings.Contains(c.run("studio", "reject", reviewedRelease, "--person", "ben").stderr, "unknown_version")
 	})
 	push := c.pushAndDetach("--person", "ann", "--cluster", filepath.Join(c.dir, "cluster.json"))

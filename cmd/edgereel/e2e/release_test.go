@@ -20,6 +20,7 @@ import (
 	"github.com/edgereel/edgereel/api/dsse"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
@@ -394,7 +395,7 @@ func (c *cluster) refusePushes() {
 	c.studio("keys", "revoke", "--studio", "acme", "--key", dsse.KeyID(private.Public().(ed25519.PublicKey)), "--person", "root", "--reason", "test")
 	// Every node refuses it, and says why once it has heard of the revocation.
 	var last result
-	eventually(t, 10*time.Second, func() string { return last.stderr }, func() bool {
+	poll.UntilOrReport(t, func() string { return last.stderr }, 10*time.Second, func() bool {
 		if last = c.run(append(append([]string{"studio"}, push...), "--key", key, "--studio", "acme")...); last.code != 1 {
 			t.Fatalf("a push with a revoked key ends with %d\n%s", last.code, last.stderr)
 		}

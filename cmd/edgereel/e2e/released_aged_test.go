@@ -19,6 +19,7 @@ import (
 	"github.com/edgereel/edgereel/internal/backup/restore"
 	"github.com/edgereel/edgereel/internal/cluster/provision"
 	"github.com/edgereel/edgereel/internal/testkit/nodes"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/released"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node"
@@ -249,7 +250,7 @@ func TestWriteFolder_Aged(t *testing.T) {
 	})
 	// The archives are added last, so that they receive a pack instead of its segments.
 	run(0, agedArchives, func() {
-		eventually(t, 2*time.Minute, func() string { return fmt.Sprint(wrongAgedFiles(h.dir)) }, func() bool { return len(wrongAgedFiles(h.dir)) == 0 })
+		poll.UntilOrReport(t, func() string { return fmt.Sprint(wrongAgedFiles(h.dir)) }, 2*time.Minute, func() bool { return len(wrongAgedFiles(h.dir)) == 0 })
 		setTerm("off") // nothing more is pruned, however old the tarball gets
 		writeProofs(h, round)
 		state.Events, state.Reads = h.events(), newScript(h.cluster).record([]question{

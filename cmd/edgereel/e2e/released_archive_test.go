@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/released"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
@@ -54,7 +55,7 @@ func readArchives(t *testing.T, r released.Release) {
 func writeArchives(h *hosts, stored storedData) {
 	for kind, setting := range archiveKinds {
 		h.withArchive(stored.folder(), setting+", after_hours: 0.0003", func() {
-			eventually(h.t, time.Minute, text("a node still has the sealed segment"), func() bool {
+			poll.Until(h.t, "a node still has the sealed segment", time.Minute, func() bool {
 				indexes, _ := filepath.Glob(h.path("*", "data", "journal", "*", "archived"))
 				if len(indexes) == 0 {
 					return false

@@ -22,6 +22,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/internal/analytics/sqlstore"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/released"
 	"github.com/edgereel/edgereel/internal/testkit/servers"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
@@ -153,7 +154,7 @@ func (s *feedSinks) startServiceWith(sinks []byte) *process {
 func (s *feedSinks) awaitSchema(database string) {
 	s.t.Helper()
 	var err error
-	eventually(s.t, time.Minute, func() string { return "the database has no reports: " + err.Error() }, func() bool {
+	poll.UntilOrReport(s.t, func() string { return "the database has no reports: " + err.Error() }, time.Minute, func() bool {
 		_, err = reportsOf(s.t, database)
 		return err == nil
 	})
@@ -169,7 +170,7 @@ func (s *feedSinks) expectSameAsRebuilt(lake string, migrated ...string) {
 	s.awaitCopies(lake, openDatabase(s.t, "sqlite", rebuilt))
 	for _, database := range migrated {
 		var difference string
-		eventually(s.t, time.Minute, func() string { return "the reports differ (-rebuilt +migrated):\n" + difference }, func() bool {
+		poll.UntilOrReport(s.t, func() string { return "the reports differ (-rebuilt +migrated):\n" + difference }, time.Minute, func() bool {
 			got, gotErr := reportsOf(s.t, database)
 			want, wantErr := reportsOf(s.t, rebuilt)
 			s.must(errors.Join(gotErr, wantErr))
@@ -228,7 +229,7 @@ func sinkSettings(database, lake string) []byte {
 func (s *feedSinks) awaitCopies(lake string, databases ...*sql.DB) {
 	s.t.Helper()
 	var got, want []string
-	eventually(s.t, time.Minute, func() string { return fmt.Sprintf("Parquet has %d events, want %d", len(got), len(want)) }, func() bool {
+	poll.UntilOrReport(s.t, func() string { return fmt.Sprintf("Parquet has %d events, want %d", len(got), len(want)) }, time.Minute, func() bool {
 		want, got = validIDs(s.follow()), s.duckDB("SELECT id FROM "+parquetEvents(lake)+" ORDER BY id")
 		return slices.Equal(got, want)
 	})
@@ -239,7 +240,7 @@ func (s *feedSinks) awaitCopies(lake string, databases ...*sql.DB) {
 		want = append(want, fmt.Sprint([]any{total.Currency, total.Rounds, total.Payments, total.StakesMinor, total.WinsMinor, total.ChangeMinor}))
 	}
 	for _, db := range databases {
-		eventually(s.t, time.Minute, func() string { return fmt.Sprintf("the database has the totals %v, want %v", got, want) }, func() bool {
+		poll.UntilOrReport(s.t, func() string { return fmt.Sprintf("the database has the totals %v, want %v", got, want) }, time.Minute, func() bool {
 			_, got = queryDatabase(s.t, db, `SELECT currency, (SELECT count(*) FROM rounds WHERE currency = b.currency),
 				(SELECT count(*) FROM transactions WHERE currency = b.currency), sum(stakes_minor), sum(wins_minor), sum(change_minor)
 				FROM daily_balances b GROUP BY currency ORDER BY currency`)

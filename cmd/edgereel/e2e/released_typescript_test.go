@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/released"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
@@ -47,7 +48,7 @@ func checkTypeScriptClient(t *testing.T, r released.Release) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			c := startClusterOf(t, program(t), t.TempDir(), nil, "--no-reports")
-			eventually(t, time.Minute, text("the ledger version is not active"), func() bool { return c.risen() >= len(c.file.Nodes) })
+			poll.Until(t, "the ledger version is not active", time.Minute, func() bool { return c.risen() >= len(c.file.Nodes) })
 			env := []string{"EDGEREEL_CLUSTER=" + c.file.Path, "NODE_EXTRA_CA_CERTS=" + filepath.Join(c.dir, "ca", "ca.pem")}
 			runIn(t, dir, env, clientTool(t, "node"), "--test", "cluster.test.js")
 		})

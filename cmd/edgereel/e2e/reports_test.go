@@ -16,6 +16,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/servers"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
@@ -31,7 +32,7 @@ type reportedPlay struct {
 func (c *cluster) awaitRevenue(want reportedPlay) {
 	c.t.Helper()
 	var last result
-	eventually(c.t, time.Minute, func() string { return fmt.Sprintf("the revenue is %+v, want %+v", last, want) }, func() bool {
+	poll.UntilOrReport(c.t, func() string { return fmt.Sprintf("the revenue is %+v, want %+v", last, want) }, time.Minute, func() bool {
 		var res edgereelv1.GetRevenueResponse
 		last = c.run("report", "revenue", "--json")
 		return json.Unmarshal([]byte(last.stdout), &res) == nil && slices.ContainsFunc(res.GetTotals(), func(r *edgereelv1.RevenueRow) bool {
@@ -148,7 +149,7 @@ func (c *cluster) checkJackpotReports(report func(args string) result) {
 		}
 	}
 	var last result
-	eventually(c.t, time.Minute, func() string { return fmt.Sprintf("the jackpots are %+v", last) }, func() bool {
+	poll.UntilOrReport(c.t, func() string { return fmt.Sprintf("the jackpots are %+v", last) }, time.Minute, func() bool {
 		var res edgereelv1.GetJackpotReportResponse
 		var sum [4]int64
 		last = report("jackpots --json")
@@ -181,7 +182,7 @@ func (c *cluster) checkCorrections(report func(args string) result) {
 		c.ask(new(any), strings.Fields("wallet "+payment+" --reason test")...)
 	}
 	var last result
-	eventually(c.t, time.Minute, func() string { return fmt.Sprintf("the corrections are %+v", last) }, func() bool {
+	poll.UntilOrReport(c.t, func() string { return fmt.Sprintf("the corrections are %+v", last) }, time.Minute, func() bool {
 		var res edgereelv1.GetReconciliationResponse
 		last = report("reconciliation --currency EUR --json")
 		return json.Unmarshal([]byte(last.stdout), &res) == nil && correctionsOf(&res) == corrections{-4533, -300, -900, -7777, 4444}
@@ -224,7 +225,7 @@ func TestLong_ReportsSurviveKills(t *testing.T) {
 	for i := range 6 {
 		before := stored()
 		play := launch(t, c.command("play", "--game", "comet-spins", "--rounds", "400", "--json"), syscall.SIGKILL)
-		eventually(t, time.Minute, text("nothing is stored"), func() bool { return stored() != before })
+		poll.Until(t, "nothing is stored", time.Minute, func() bool { return stored() != before })
 		instances[i%2].end(t, syscall.SIGKILL)
 		instances[i%2] = start()
 		var played reportedPlay
@@ -234,7 +235,7 @@ func TestLong_ReportsSurviveKills(t *testing.T) {
 		total = reportedPlay{Rounds: total.Rounds + played.Rounds, StakeMinor: total.StakeMinor + played.StakeMinor, WinMinor: total.WinMinor + played.WinMinor}
 	}
 	want := fmt.Sprintf("%d|%d|%d\n", total.Rounds, total.StakeMinor, total.WinMinor)
-	eventually(t, time.Minute, func() string { return "the database has " + stored() + "want " + want }, func() bool { return stored() == want })
+	poll.UntilOrReport(t, func() string { return "the database has " + stored() + "want " + want }, time.Minute, func() bool { return stored() == want })
 	c.awaitRevenue(total)
 }
 
@@ -246,7 +247,7 @@ func (r *reader) runReportGuide(blocks []block) {
 	await := func(b block, figure string) {
 		var out []byte
 		b.script = strings.Replace(b.script, "duckdb ", `"$DUCKDB" `, 1)
-		eventually(r.t, time.Minute, func() string { return fmt.Sprintf("line %d does not show %q:\n%s", b.line, figure, out) }, func() bool {
+		poll.UntilOrReport(r.t, func() string { return fmt.Sprintf("line %d does not show %q:\n%s", b.line, figure, out) }, time.Minute, func() bool {
 			var err error
 			out, err = r.command(b).CombinedOutput()
 			return err == nil && (figure == "" || slices.Contains(strings.Fields(string(out)), figure))

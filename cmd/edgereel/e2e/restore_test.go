@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/released"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
@@ -24,7 +25,7 @@ func TestLong_RestoreOlderClusterWithArchive(t *testing.T) {
 	h.ok(h.run("cluster", "rotate", "seeds"))
 	h.ok(h.run("play", "--game", "harbor-lines", "--rounds", "13000", "--players", "30", "--history", "history.jsonl"))
 	first := founders[0]
-	eventually(t, 3*time.Minute, text("no segment is archived"), func() bool {
+	poll.Until(t, "no segment is archived", 3*time.Minute, func() bool {
 		marks, _ := filepath.Glob(h.path(first, "data", "journal", "*", "archived"))
 		return len(marks) > 0
 	})
@@ -36,7 +37,7 @@ func TestLong_RestoreOlderClusterWithArchive(t *testing.T) {
 	h.must(os.WriteFile(path, fmt.Appendf(readFile(t, path), "backup: {target: {url: %q}, recipients: [%s]}\n", target, recipient), 0o600))
 	h.start(first)
 	var listed string
-	eventually(t, time.Minute, func() string { return listed }, func() bool {
+	poll.UntilOrReport(t, func() string { return listed }, time.Minute, func() bool {
 		listed = h.runAny("backup", "list", "--target", target).stdout
 		return strings.Count(listed, " complete") == 4
 	})
@@ -63,7 +64,7 @@ func TestLong_RestoreOlderClusterWithArchive(t *testing.T) {
 	h.awaitVoters(voters...)
 	h.awaitLog("af-edge", "node started")
 	var verified result
-	eventually(t, 2*time.Minute, func() string { return verified.stdout + verified.stderr }, func() bool {
+	poll.UntilOrReport(t, func() string { return verified.stdout + verified.stderr }, 2*time.Minute, func() bool {
 		verified = h.run("ledger", "verify", "--history", "history.jsonl", "--json")
 		return verified.code == 0 && strings.Count(verified.stdout, `"replicas":5`) == 3
 	})

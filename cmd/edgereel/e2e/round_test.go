@@ -14,6 +14,7 @@ import (
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/gamelogic/record"
 	"github.com/edgereel/edgereel/games"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
@@ -25,7 +26,7 @@ func TestRoundReplaysOffline(t *testing.T) {
 	c := startCluster(t, t.TempDir())
 	p := c.file.Players[0]
 	player := c.client.Player(p.Token, p.Wallet)
-	eventually(t, time.Minute, func() string { return "no seed is committed ahead" }, func() bool {
+	poll.Until(t, "no seed is committed ahead", time.Minute, func() bool {
 		found, err := player.CommitNext(t.Context())
 		return err == nil && found.GetWallet().GetNextCommitment() != ""
 	})

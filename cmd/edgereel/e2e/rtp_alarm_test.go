@@ -18,6 +18,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/internal/util/wait"
 )
@@ -124,7 +125,7 @@ type rtpAlarm struct {
 // awaitAlarms waits until studio release shows exactly these alarms.
 func (c *cluster) awaitAlarms(want ...rtpAlarm) {
 	c.t.Helper()
-	eventually(c.t, time.Minute, func() string { return c.studio("release", backDoorRelease).stdout }, func() bool {
+	poll.UntilOrReport(c.t, func() string { return c.studio("release", backDoorRelease).stdout }, time.Minute, func() bool {
 		var r struct{ Alarms []rtpAlarm }
 		// The command fails until a restarted cluster has replayed its registry.
 		return json.Unmarshal([]byte(c.run("studio", "release", backDoorRelease, "--json").stdout), &r) == nil && slices.Equal(r.Alarms, want)
@@ -189,7 +190,7 @@ func (c *cluster) crashWithSuspension() {
 	for _, n := range c.file.Nodes {
 		pid := c.pidOf(n.Node)
 		signalPID(c.t, pid, syscall.SIGKILL)
-		eventually(c.t, time.Minute, text(n.Node+" does not stop"), func() bool { return gone(pid) })
+		poll.Until(c.t, n.Node+" does not stop", time.Minute, func() bool { return gone(pid) })
 	}
 	for _, n := range c.file.Nodes {
 		c.startNode(n.Node, "EDGEREEL_CHECKS_SUSPEND_OVERPAYING=true")

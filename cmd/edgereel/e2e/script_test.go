@@ -18,6 +18,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/released"
 )
 
@@ -104,7 +105,7 @@ func (s *script) ask(q question) any {
 	s.c.t.Helper()
 	var answer any
 	said := ""
-	eventually(s.c.t, time.Minute, func() string { return q.String() + " is refused for now: " + said }, func() bool {
+	poll.UntilOrReport(s.c.t, func() string { return q.String() + " is refused for now: " + said }, time.Minute, func() bool {
 		if q.run != "" {
 			answer, said = s.run(q)
 		} else {

@@ -19,6 +19,7 @@ import (
 	"github.com/edgereel/edgereel/chaos/verify"
 	"github.com/edgereel/edgereel/internal/backup"
 	"github.com/edgereel/edgereel/internal/cluster/provision"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/internal/util/objectstore"
 	"github.com/edgereel/edgereel/node/config"
@@ -61,7 +62,7 @@ func TestLong_SixVoters(t *testing.T) {
 	s.ok(s.run("cluster", "rebalance", "--add-shards", "eu=1", "--yes"))
 	s.play(540, 120) // so many players that the new shard gets some
 	s.wantLedger(900, 3)
-	eventually(t, time.Minute, follower.stderr.String, func() bool { return strings.Count(follower.stdout.String(), `"kind":"play"`) == 900 })
+	poll.UntilOrReport(t, follower.stderr.String, time.Minute, func() bool { return strings.Count(follower.stdout.String(), `"kind":"play"`) == 900 })
 	if follower.end(t, syscall.SIGTERM); !strings.Contains(s.ok(s.run("ledger", "follow", "--shard", "13", "--until-head")), `"kind":"play"`) {
 		t.Fatal("nobody has played in the added shard")
 	}
@@ -109,7 +110,7 @@ func (s *sixVoters) background(args ...string) *process {
 func (s *sixVoters) awaitOutput(want string, args ...string) {
 	s.t.Helper()
 	var r result
-	eventually(s.t, time.Minute, func() string { return r.stdout + r.stderr }, func() bool {
+	poll.UntilOrReport(s.t, func() string { return r.stdout + r.stderr }, time.Minute, func() bool {
 		r = s.run(args...)
 		return r.code == 0 && strings.Contains(r.stdout, want)
 	})
@@ -153,7 +154,7 @@ func (s *sixVoters) grow() {
 		s.must(err)
 		return res.Header, string(body)
 	}
-	eventually(s.t, time.Minute, text("the pages do not know a voter that joined later"), func() bool {
+	poll.Until(s.t, "the pages do not know a voter that joined later", time.Minute, func() bool {
 		_, nodes := fetch(http.MethodGet, "/nodes.json")
 		page, _ := fetch(http.MethodGet, "/console")
 		call, _ := fetch(http.MethodPost, "/edgereel.v1.ClusterService/Status")
@@ -200,7 +201,7 @@ func (s *sixVoters) checkAdministration() {
 
 func (s *sixVoters) copyBackup() string {
 	dir := filepath.Join(s.t.TempDir(), "backup")
-	eventually(s.t, time.Minute, text("the backup cannot be copied"), func() bool {
+	poll.Until(s.t, "the backup cannot be copied", time.Minute, func() bool {
 		return os.RemoveAll(dir) == nil && os.CopyFS(dir, os.DirFS(s.target)) == nil && s.runAny("backup", "verify", "--target", dir).code == 0
 	})
 	return dir

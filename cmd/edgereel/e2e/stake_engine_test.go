@@ -13,6 +13,7 @@ import (
 	"testing/fstest"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
@@ -57,7 +58,7 @@ func TestPages_StakeEngine(t *testing.T) {
 	}
 	readFile(t, frontEnd+"/index.html") // Go's test cache has to know of the file
 	c := startCluster(t, t.TempDir())
-	eventually(t, time.Minute, text("the ledger version is not active"), func() bool { return c.risen() >= len(c.file.Nodes) })
+	poll.Until(t, "the ledger version is not active", time.Minute, func() bool { return c.risen() >= len(c.file.Nodes) })
 	dir := stakePublication(t)
 	for game, flags := range map[string][]string{"held": {"--hold-wins"}, "unheld": nil} {
 		base := filepath.Join(dir, game)
@@ -70,7 +71,7 @@ func TestPages_StakeEngine(t *testing.T) {
 		c.studio("promote", game+"@1.0.0", "--wait", "--person", "ben", "--reason", "a test")
 	}
 	preview := launch(t, c.command("studio", "preview", filepath.Join(dir, "held.table"), "--front-end", frontEnd), syscall.SIGTERM)
-	eventually(t, 2*time.Minute, preview.stderr.String, func() bool { return previewLinks.MatchString(preview.stdout.String()) })
+	poll.UntilOrReport(t, preview.stderr.String, 2*time.Minute, func() bool { return previewLinks.MatchString(preview.stdout.String()) })
 	links := previewLinks.FindStringSubmatch(preview.stdout.String())
 
 	run(c.dev, "stake-engine.test.js", "EDGEREEL_TRUSTED_KEYS="+c.trustedKeys(t, "browser"), "EDGEREEL_PREVIEW="+links[1], "EDGEREEL_REPLAY="+links[2])

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
@@ -32,7 +33,7 @@ func TestLong_TypeScriptPlayersOutlastAFreeze(t *testing.T) {
 	tier.Long(t)
 	project := typeScriptProject(t)
 	c := startClusterOf(t, program(t), t.TempDir(), nil, "--shards", "12", "--no-reports")
-	eventually(t, time.Minute, text("seeds are not committed ahead"), func() bool { return c.risen() >= len(c.file.Nodes) })
+	poll.Until(t, "seeds are not committed ahead", time.Minute, func() bool { return c.risen() >= len(c.file.Nodes) })
 	report := c.runTypeScriptPlayers(t, project)
 	t.Logf("%d of %d players used the node that froze", report.Affected, report.Players)
 	for _, name := range []string{"arrival", "before", "frozen", "thawed"} {
@@ -51,7 +52,7 @@ func TestLong_TypeScriptPlayersOutlastAFreeze(t *testing.T) {
 			t.Errorf("%s: want at most %d attempts, %d other requests and %d new connections", name, attempts, others, connections)
 		}
 	}
-	eventually(t, time.Minute, text("the thawed node has not caught up"), func() bool {
+	poll.Until(t, "the thawed node has not caught up", time.Minute, func() bool {
 		first := c.file.Nodes[0].Node
 		heads := c.heads(first)
 		behind := func(name string) bool { return !maps.Equal(heads, c.heads(name)) }

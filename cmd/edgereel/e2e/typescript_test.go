@@ -21,6 +21,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/internal/testkit/inputs"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/released"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
@@ -107,7 +108,7 @@ func TestTypeScriptClient(t *testing.T) {
 	program(t)
 	project := typeScriptProject(t)
 	c := startCluster(t, t.TempDir())
-	eventually(t, time.Minute, text("seeds are not committed ahead"), func() bool { return c.risen() >= len(c.file.Nodes) })
+	poll.Until(t, "seeds are not committed ahead", time.Minute, func() bool { return c.risen() >= len(c.file.Nodes) })
 	t.Run("in Node.js over a bad network", func(t *testing.T) {
 		env := []string{"EDGEREEL_CLUSTER=" + c.file.Path, "NODE_EXTRA_CA_CERTS=" + filepath.Join(c.dir, "ca", "ca.pem")}
 		runIn(t, project, env, clientTool(t, "node"), "--test", "cluster.test.js")
@@ -122,7 +123,7 @@ func TestLong_TypeScriptClientWithV020Nodes(t *testing.T) {
 	tier.Long(t)
 	project := typeScriptProject(t)
 	c := startClusterOf(t, released.V020.Program(t), t.TempDir(), nil)
-	eventually(t, time.Minute, text("seeds are not committed ahead"), func() bool { return c.risen() >= len(c.file.Nodes) })
+	poll.Until(t, "seeds are not committed ahead", time.Minute, func() bool { return c.risen() >= len(c.file.Nodes) })
 	env := []string{"EDGEREEL_CLUSTER=" + c.file.Path, "NODE_EXTRA_CA_CERTS=" + filepath.Join(c.dir, "ca", "ca.pem")}
 	runIn(t, project, env, clientTool(t, "node"), "--test", "cluster.test.js")
 }
@@ -167,7 +168,7 @@ func (c *cluster) playInBrowser(t *testing.T, project string) {
 	t.Cleanup(site.Close)
 
 	browser := c.browse(t, chromium, site.URL+"/page.html")
-	eventually(t, 2*time.Minute, browser.stderr.String, func() bool { return len(reports) > 0 })
+	poll.UntilOrReport(t, browser.stderr.String, 2*time.Minute, func() bool { return len(reports) > 0 })
 	report := <-reports
 	t.Logf("the page saw %+v", report)
 	if report.Error != "" || !report.Fair || len(victims) == 0 {

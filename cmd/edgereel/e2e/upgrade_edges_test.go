@@ -15,6 +15,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/released"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
@@ -65,7 +66,7 @@ func TestLong_UpgradeRestrictsEdges(t *testing.T) {
 	}
 
 	h.awaitLog("eu-1", "edge restriction scheduled")
-	eventually(t, time.Minute, text("no voter warns of the old edge"), func() bool {
+	poll.Until(t, "no voter warns of the old edge", time.Minute, func() bool {
 		return slices.ContainsFunc(voters, func(node string) bool {
 			return strings.Contains(string(readFile(t, h.logFile(node))), "an edge runs an earlier release")
 		})
@@ -103,7 +104,7 @@ func TestLong_UpgradeRestrictsEdges(t *testing.T) {
 	// The refusal is retryable. If the call's deadline cuts off its last attempt, the error
 	// says only that, so wait for a call that ends with a response.
 	var refusal error
-	eventually(t, 2*time.Minute, text("the old edge does not respond"), func() bool {
+	poll.Until(t, "the old edge does not respond", 2*time.Minute, func() bool {
 		refusal = openWalletAt("us-e1")
 		return client.CodeOf(refusal) != client.CodeNoAnswer
 	})

@@ -12,6 +12,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/released"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
@@ -98,7 +99,7 @@ func (h *hosts) expectNotActivated(node string) {
 		`{"catalogue":{},"reason":"test"}`:                                         "BrandService/SetBrand",
 	} {
 		var got string
-		eventually(h.t, time.Minute, func() string { return fmt.Sprintf("%s at %s returned %q", body, node, got) }, func() bool {
+		poll.UntilOrReport(h.t, func() string { return fmt.Sprintf("%s at %s returned %q", body, node, got) }, time.Minute, func() bool {
 			got = h.postJSON(h.address(node), procedure, h.file.OperatorToken, body).Message
 			// The second error comes from a shard whose leader has not been upgraded.
 			return strings.HasPrefix(got, "not_applied_retryable: not_activated: ") || strings.HasPrefix(got, "not_applied_retryable: unknown_procedure: ")

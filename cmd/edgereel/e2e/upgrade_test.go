@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/released"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/config"
@@ -133,7 +134,7 @@ func (c *cluster) upgrade(to, bin, pause string, wantDrain bool) {
 	p := launch(c.t, c.command("cluster", "upgrade", "--to", to, "--pause", pause, "--restart", `echo "restart $NODE now"`,
 		"--cluster", filepath.Join(c.dir, "cluster.json")), syscall.SIGKILL)
 	done := map[string]bool{}
-	eventually(c.t, 5*time.Minute, p.stderr.String, func() bool {
+	poll.UntilOrReport(c.t, p.stderr.String, 5*time.Minute, func() bool {
 		for name := range c.nodes {
 			if !done[name] && strings.Contains(p.stderr.String(), "restart "+name+" now") {
 				done[name] = true
@@ -154,7 +155,7 @@ func (c *cluster) restart(name, bin string) {
 	c.t.Helper()
 	pid := c.pidOf(name)
 	signalPID(c.t, pid, syscall.SIGTERM)
-	eventually(c.t, time.Minute, text(name+" does not stop"), func() bool { return gone(pid) })
+	poll.Until(c.t, name+" does not stop", time.Minute, func() bool { return gone(pid) })
 	other := *c
 	other.bin = bin
 	other.startNode(name)

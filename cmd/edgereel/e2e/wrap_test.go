@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/internal/cluster/provision"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
@@ -35,7 +36,7 @@ func (r *reader) startVault() *process {
 	at, safe := fmt.Sprint("127.0.0.1:", port), r.t.TempDir()
 	r.env = append(r.env, "V="+bin, "SAFE="+safe, "VAULT=https://"+at, "VAULT_ADDR=https://"+at, "VAULT_TOKEN=root", "VAULT_CACERT="+safe+"/vault-ca.pem")
 	p := launch(r.t, r.command(block{script: `unset VAULT_CACERT; exec "$V" server -dev-tls -dev-tls-cert-dir="$SAFE" -dev-no-store-token -dev-root-token-id=root -dev-listen-address=` + at}), syscall.SIGKILL)
-	eventually(r.t, time.Minute, p.stderr.String, func() bool { return strings.Contains(p.stdout.String(), "Root Token:") })
+	poll.UntilOrReport(r.t, p.stderr.String, time.Minute, func() bool { return strings.Contains(p.stdout.String(), "Root Token:") })
 	return p
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/storage"
 )
 
@@ -376,7 +377,7 @@ func (d *slowDisk) stall() {
 func TestHeld_OneVoter(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLibrary(t, "a", "a")
-		eventually(t, "it leads", func() bool { return l.State() == raft.Leader })
+		poll.Until(t, "it leads", time.Minute, func() bool { return l.State() == raft.Leader })
 		if err := l.AddNonvoter("learner", "learner", 0, time.Second).Error(); err != nil {
 			t.Fatal(err)
 		}
@@ -403,7 +404,7 @@ func TestHeld_TwoToOneVoter(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, b := newLibrary(t, "a", "a", "b"), newLibrary(t, "b", "a", "b")
 		connect(a, b)
-		eventually(t, "one leads", func() bool { return a.State() == raft.Leader || b.State() == raft.Leader })
+		poll.Until(t, "one leads", time.Minute, func() bool { return a.State() == raft.Leader || b.State() == raft.Leader })
 		settle(time.Second)
 		if b.State() == raft.Leader {
 			a, b = b, a
@@ -429,7 +430,7 @@ func TestHeld_Overlaps(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, b := newLibrary(t, "a", "a", "b"), newLibrary(t, "b", "a", "b")
 		connect(a, b)
-		eventually(t, "one leads", func() bool { return a.State() == raft.Leader || b.State() == raft.Leader })
+		poll.Until(t, "one leads", time.Minute, func() bool { return a.State() == raft.Leader || b.State() == raft.Leader })
 		settle(time.Second)
 		if b.State() == raft.Leader {
 			a, b = b, a
@@ -538,7 +539,7 @@ func TestHeld_DiskFails(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, b := newLibrary(t, "a", "a", "b"), newLibrary(t, "b", "a", "b")
 		connect(a, b)
-		eventually(t, "one leads", func() bool { return a.State() == raft.Leader || b.State() == raft.Leader })
+		poll.Until(t, "one leads", time.Minute, func() bool { return a.State() == raft.Leader || b.State() == raft.Leader })
 		settle(time.Second)
 		if b.State() == raft.Leader {
 			a, b = b, a
@@ -547,7 +548,7 @@ func TestHeld_DiskFails(t *testing.T) {
 		future := a.Apply([]byte("x"), time.Second)
 		settle(time.Second)
 		a.disk.write(0, errDisk)
-		eventually(t, "it steps down", func() bool { return a.State() != raft.Leader })
+		poll.Until(t, "it steps down", time.Minute, func() bool { return a.State() != raft.Leader })
 		if err := future.Error(); !errors.Is(err, raft.ErrLeadershipLost) {
 			t.Errorf("answered %v", err)
 		}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/util/wait"
 )
 
@@ -134,7 +135,7 @@ func TestTransport_RemovedVoter(t *testing.T) {
 		members := []*library{newLibrary(t, "a", "a", "b", "c"), newLibrary(t, "b", "a", "b", "c"), newLibrary(t, "c", "a", "b", "c")}
 		connect(members...)
 		var leader, gone *library
-		eventually(t, "one leads", func() bool {
+		poll.Until(t, "one leads", time.Minute, func() bool {
 			for i, m := range members {
 				if m.State() == raft.Leader {
 					leader, gone = m, members[(i+1)%3]

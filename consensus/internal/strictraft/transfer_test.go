@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 )
 
 // TestTransfer_NotToOneBehind: a voter whose disk does not keep up is not told to stand, and
@@ -15,7 +17,7 @@ func TestTransfer_NotToOneBehind(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, b := newLibrary(t, "a", "a", "b"), newLibrary(t, "b", "a", "b")
 		connect(a, b)
-		eventually(t, "one leads", func() bool { return a.State() == raft.Leader || b.State() == raft.Leader })
+		poll.Until(t, "one leads", time.Minute, func() bool { return a.State() == raft.Leader || b.State() == raft.Leader })
 		settle(time.Second)
 		from, to := "a", "b"
 		if b.State() == raft.Leader {

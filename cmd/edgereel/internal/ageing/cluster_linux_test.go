@@ -24,6 +24,7 @@ import (
 	"github.com/edgereel/edgereel/internal/cluster/keystore"
 	"github.com/edgereel/edgereel/internal/cluster/provision"
 	"github.com/edgereel/edgereel/internal/testkit/nodes"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/gateway"
@@ -69,18 +70,8 @@ func (c *cluster) must(err error) {
 	}
 }
 
-func (c *cluster) eventually(what string, check func() error) {
-	c.Helper()
-	for end := time.Now().Add(5 * time.Minute); ; <-time.After(100 * time.Millisecond) {
-		err := check()
-		if err == nil {
-			return
-		}
-		if time.Now().After(end) {
-			c.Fatalf("%s: %v", what, err)
-		}
-	}
-}
+// patience is how the tests wait for the cluster.
+var patience = poll.Schedule{Limit: 5 * time.Minute, Interval: 100 * time.Millisecond}
 
 func (c *cluster) path(elements ...string) string {
 	return filepath.Join(append([]string{c.root}, elements...)...)
@@ -218,7 +209,7 @@ func (c *cluster) awaitCheckpoint(name string) {
 	defer connected.Close()
 	caller, err := connected.Node(name, c.token)
 	c.must(err)
-	c.eventually("a checkpoint of "+name, func() error {
+	patience.NoError(c.T, "a checkpoint of "+name, func() error {
 		_, err := caller.GetCheckpoint(c.Context(), &edgereelv1.GetCheckpointRequest{Shard: shard})
 		return err
 	})
@@ -235,7 +226,7 @@ func (c *cluster) as(token string) *client.NodeCaller {
 // call repeats an administrator's call until it succeeds.
 func call[Req, Res any](c *cluster, method func(*client.NodeCaller, context.Context, Req) (Res, error), req Req) (res Res) {
 	c.Helper()
-	c.eventually(fmt.Sprintf("%T", req), func() (err error) {
+	patience.NoError(c.T, fmt.Sprintf("%T", req), func() (err error) {
 		res, err = method(c.as(c.token), c.Context(), req)
 		return err
 	})
@@ -249,7 +240,7 @@ func (c *cluster) join(name, replaces string) {
 		TtlSeconds: 600, Empty: replaces == "", Person: "sre",
 	})
 	host := keystore.Host{Folder: c.path(name), Cluster: "prod", Node: name, LastIndex: node.LastIndex}
-	c.eventually("join "+name, func() error {
+	patience.NoError(c.T, "join "+name, func() error {
 		_, err := host.Join(func(req *edgereelv1.JoinRequest) (*edgereelv1.JoinResponse, error) {
 			return c.as(invited.GetToken()).Join(c.Context(), req)
 		})
@@ -257,7 +248,7 @@ func (c *cluster) join(name, replaces string) {
 	})
 	c.load(host.Config())
 	c.start(name)
-	c.eventually("the admission of "+name, func() error {
+	patience.NoError(c.T, "the admission of "+name, func() error {
 		if open := call(c, (*client.NodeCaller).GetTrust, &edgereelv1.GetTrustRequest{}).GetInvitations(); len(open) > 0 {
 			return fmt.Errorf("still invited: %v", open)
 		}
@@ -269,7 +260,7 @@ func (c *cluster) lastSeq() uint64 { return c.nodes[founders[0]].Group(shard).St
 
 // awaitLeader makes the first founder lead. It would otherwise take a varying time to return home.
 func (c *cluster) awaitLeader() {
-	c.eventually("the leader", func() error {
+	patience.NoError(c.T, "the leader", func() error {
 		g := c.nodes[founders[0]].Group(shard)
 		if g.Leads() {
 			return nil
@@ -283,7 +274,7 @@ func (c *cluster) awaitLeader() {
 
 // awaitVoter waits until a node votes, has caught up and can read the whole history.
 func (c *cluster) awaitVoter(name string) {
-	c.eventually(name+" to vote", func() error {
+	patience.NoError(c.T, name+" to vote", func() error {
 		g, j := c.nodes[name].Group(shard), c.nodes[name].Journal(shard)
 		switch {
 		case g == nil || j == nil:
@@ -300,7 +291,7 @@ func (c *cluster) awaitVoter(name string) {
 // backUp waits for a new snapshot and the whole history in the backup.
 func (c *cluster) backUp() {
 	requestedMS := call(c, (*client.NodeCaller).BackUpNow, &edgereelv1.BackUpNowRequest{}).GetRequestedMs()
-	c.eventually("the backup", func() error {
+	patience.NoError(c.T, "the backup", func() error {
 		groups := call(c, (*client.NodeCaller).GetBackup, &edgereelv1.GetBackupRequest{}).GetGroups()
 		for _, g := range groups {
 			if g.GetSnapshotMs() < requestedMS || !g.GetHistoryComplete() {

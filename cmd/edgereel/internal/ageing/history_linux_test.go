@@ -165,7 +165,7 @@ func (a *aged) playUntil(seq uint64) {
 
 func (a *aged) fillUntil(seq uint64) {
 	for a.lastSeq() < seq {
-		a.eventually("an operation", func() error {
+		patience.NoError(a.T, "an operation", func() error {
 			_, err := a.nodes[founders[0]].Group(shard).Submit(a.Context(), consensus.Propose(wallet.ID{}, &wallet.Operator{Operator: "filler"}))
 			return err
 		})
@@ -182,7 +182,7 @@ func (a *aged) fillSegment() {
 // awaitPacks waits until each founder has that many packs on its disk.
 func (a *aged) awaitPacks(want int) {
 	for _, name := range founders {
-		a.eventually("the journal of "+name, func() error {
+		patience.NoError(a.T, "the journal of "+name, func() error {
 			packs, err := filepath.Glob(filepath.Join(a.configs[name].Data, "journal", "*", "*.pack"))
 			if err == nil && len(packs) != want {
 				err = fmt.Errorf("it has %d packs, want %d", len(packs), want)
@@ -196,7 +196,7 @@ func (a *aged) awaitPacks(want int) {
 func (a *aged) awaitKeyFiles(want int) {
 	for _, name := range founders {
 		for files := 1; files <= want; files++ {
-			a.eventually("the expired ids of "+name, func() (err error) {
+			patience.NoError(a.T, "the expired ids of "+name, func() (err error) {
 				a.nodes[name].Group(shard).View(func(sh *wallet.Shard) {
 					if inMemory, _ := sh.CountKeys(); len(sh.KeyFiles()) < files || files == want && inMemory != uint64(a.newPayments) {
 						err = fmt.Errorf("it has %d key files, and %d ids in memory", len(sh.KeyFiles()), inMemory)
@@ -205,7 +205,7 @@ func (a *aged) awaitKeyFiles(want int) {
 				return err
 			})
 		}
-		a.eventually("the index of "+name, func() error {
+		patience.NoError(a.T, "the index of "+name, func() error {
 			runs, err := filepath.Glob(filepath.Join(string(keyfiles.DirOf(a.configs[name].Data, shard)), fmt.Sprintf("*-%d-*.index", want)))
 			if err == nil && len(runs) == 0 {
 				err = errors.New("it lacks the newest key file")

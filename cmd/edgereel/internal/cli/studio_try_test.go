@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"fmt"
 	"io"
 	"os"
 	"os/exec"
@@ -15,6 +16,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/studio"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 )
 
 func tryOutputs() map[string]any {
@@ -213,15 +215,11 @@ func (s *spoken) Write(b []byte) (int, error) {
 // wait returns when the words have been said.
 func (s *spoken) wait(t *testing.T, words string) {
 	t.Helper()
-	for range time.Tick(10 * time.Millisecond) {
+	var text string
+	poll.UntilOrReport(t, func() string { return fmt.Sprintf("it said %q, want %q", text, words) }, 5*time.Minute, func() bool {
 		s.mu.Lock()
-		text := s.text
-		s.mu.Unlock()
-		if strings.Contains(text, words) {
-			return
-		}
-		if t.Context().Err() != nil {
-			t.Fatalf("it said %q, want %q", text, words)
-		}
-	}
+		defer s.mu.Unlock()
+		text = s.text
+		return strings.Contains(text, words)
+	})
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/nodecmd"
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/config"
 )
@@ -66,17 +67,6 @@ func (s *screen) String() string {
 // patience limits every wait. It only keeps a broken test from hanging.
 const patience = defaultReadyTimeout
 
-func eventually(t *testing.T, cond func() bool, what func() string) {
-	t.Helper()
-	tick := time.NewTicker(20 * time.Millisecond)
-	defer tick.Stop()
-	for deadline := time.Now().Add(patience); !cond(); <-tick.C {
-		if time.Now().After(deadline) {
-			t.Fatalf("not within %s: %s", patience, what())
-		}
-	}
-}
-
 // running is a dev in this process.
 type running struct {
 	screen *screen
@@ -109,7 +99,7 @@ func runDev(t *testing.T, o Options) *running {
 func (r *running) awaitFile(t *testing.T, dir string) *clusterfile.File {
 	t.Helper()
 	path := filepath.Join(dir, "cluster.json")
-	eventually(t, func() bool { return !missing(path) }, r.screen.String)
+	poll.UntilOrReport(t, r.screen.String, patience, func() bool { return !missing(path) })
 	f, err := clusterfile.Read(path)
 	if err != nil {
 		t.Fatal(err)
@@ -144,9 +134,9 @@ func awaitLeader(t *testing.T, f *clusterfile.File, node string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, func() bool {
+	poll.Until(t, node+" leads a shard", patience, func() bool {
 		return len(newest([]view{askLeads(t.Context(), caller)})[node]) > 0
-	}, func() string { return node + " leads a shard" })
+	})
 }
 
 func balance(t *testing.T, f *clusterfile.File) int64 {
@@ -176,9 +166,9 @@ func TestRun_KillFreezeRestart(t *testing.T) {
 	}
 	shows := func(want ...string) {
 		t.Helper()
-		eventually(t, func() bool {
+		poll.UntilOrReport(t, func() string { return fmt.Sprintf("%q in\n%s", want, r.screen.String()) }, patience, func() bool {
 			return !slices.ContainsFunc(want, func(w string) bool { return !strings.Contains(r.screen.String(), w) })
-		}, func() string { return fmt.Sprintf("%q in\n%s", want, r.screen.String()) })
+		})
 	}
 	shows("Three regions are up", "play --game", "kill -9", "cluster env", "/#key=")
 	guide, _, _ := strings.Cut(r.screen.String(), "/#key=")
@@ -213,10 +203,10 @@ func TestRun_KillFreezeRestart(t *testing.T) {
 		handEnded <- err
 	}()
 	shows(fmt.Sprintf("us-east-1   back (pid %d)", hand.Pid))
-	eventually(t, func() bool {
+	poll.Until(t, "cluster.json names the new process", patience, func() bool {
 		f, err := clusterfile.Read(filepath.Join(dir, "cluster.json"))
 		return err == nil && f.Nodes[1].PID == hand.Pid
-	}, func() string { return "cluster.json names the new process" })
+	})
 
 	// A frozen one is lost too, and back when it thaws.
 	eu := first.Nodes[0]
@@ -270,16 +260,16 @@ func TestRun_RestartsAndLeavesNothing(t *testing.T) {
 	}
 	r := runDev(t, Options{Restart: true})
 	var dir string
-	eventually(t, func() bool {
+	poll.UntilOrReport(t, r.screen.String, patience, func() bool {
 		_, rest, found := strings.Cut(r.screen.String(), "cluster file  ")
 		dir, _, _ = strings.Cut(rest, "/cluster.json")
 		return found && strings.Contains(r.screen.String(), "Three regions are up")
-	}, r.screen.String)
+	})
 	f := r.awaitFile(t, dir)
 	if err := syscall.Kill(f.Nodes[2].PID, syscall.SIGKILL); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, func() bool { return strings.Contains(r.screen.String(), "ap-south-1  back (pid ") }, r.screen.String)
+	poll.UntilOrReport(t, r.screen.String, patience, func() bool { return strings.Contains(r.screen.String(), "ap-south-1  back (pid ") })
 	// A frozen node does not hear SIGTERM until it is thawed.
 	if err := syscall.Kill(f.Nodes[0].PID, syscall.SIGSTOP); err != nil {
 		t.Fatal(err)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
 	"github.com/edgereel/edgereel/internal/cluster/provision"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 )
 
 // TestAlive_Ended: a process whose parent has not asked for its end does not run.
@@ -25,11 +26,7 @@ func TestAlive_Ended(t *testing.T) {
 	if err := child.Process.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	for began := time.Now(); alive(child.Process.Pid); <-time.After(5 * time.Millisecond) {
-		if time.Since(began) > 10*time.Second {
-			t.Fatal("a process that has ended is taken for one that runs")
-		}
-	}
+	poll.Until(t, "a process that has ended no longer counts as alive", 10*time.Second, func() bool { return !alive(child.Process.Pid) })
 	_ = child.Wait() // it was killed
 }
 

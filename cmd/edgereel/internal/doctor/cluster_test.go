@@ -23,6 +23,7 @@ import (
 	"github.com/edgereel/edgereel/games"
 	"github.com/edgereel/edgereel/internal/testkit/loopback"
 	"github.com/edgereel/edgereel/internal/testkit/nodes"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/internal/util/wait"
 	"github.com/edgereel/edgereel/node"
@@ -111,14 +112,13 @@ func (c *cluster) replace(lost, name string) *cluster {
 	c.must(c.start(name))
 	c.voters = append(slices.DeleteFunc(slices.Clone(c.voters), func(v string) bool { return v == lost }), name)
 	c.regions = slices.DeleteFunc(c.regions, func(r string) bool { return r == regionOf(lost) })
-	for began := time.Now(); ; <-time.After(time.Second) {
+	poll.Schedule{Limit: 2 * time.Minute, Interval: time.Second}.NoError(c.t, name+" replaces "+lost, func() error {
 		var status struct{ Health admin.Health }
-		if c.ask(&status, "cluster", "status"); slices.Equal(status.Health.CanLoseNodes, slices.Sorted(slices.Values(c.voters))) {
-			break
-		} else if time.Since(began) > 2*time.Minute {
-			c.t.Fatalf("%s has not replaced %s: %+v", name, lost, status)
+		if c.ask(&status, "cluster", "status"); !slices.Equal(status.Health.CanLoseNodes, slices.Sorted(slices.Values(c.voters))) {
+			return fmt.Errorf("the status is %+v", status)
 		}
-	}
+		return nil
+	})
 	c.want(0, "", "cluster login")
 	return c
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/edgereel/edgereel/internal/cluster/keystore"
 	"github.com/edgereel/edgereel/internal/cluster/provision"
 	"github.com/edgereel/edgereel/internal/testkit/loopback"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/transport"
@@ -36,14 +37,8 @@ func withStoppedEdges(t *testing.T, edges []string, test func(*cluster)) {
 	})
 }
 
-func (c *cluster) await(what string, done func() bool) {
-	c.t.Helper()
-	for began := time.Now(); !done(); <-time.After(100 * time.Millisecond) {
-		if time.Since(began) > time.Minute {
-			c.t.Fatalf("gave up waiting for %s", what)
-		}
-	}
-}
+// patience is how the tests wait for an edge.
+var patience = poll.Schedule{Limit: time.Minute, Interval: 100 * time.Millisecond}
 
 func (c *cluster) ready(name string) bool {
 	response := httptest.NewRecorder()
@@ -56,7 +51,7 @@ func (c *cluster) scaleOut(edge string) {
 	c.t.Helper()
 	began := time.Now()
 	c.must(c.start(edge))
-	c.await(edge, func() bool { return c.ready(edge) })
+	patience.Until(c.t, edge, func() bool { return c.ready(edge) })
 	c.t.Logf("%s is ready after %s", edge, time.Since(began))
 	file, err := clusterfile.Read(c.file)
 	c.must(err)
@@ -94,7 +89,7 @@ func (c *cluster) staysOut(edge, reason string) {
 		}
 		return
 	}
-	c.await(reason, func() bool { return strings.Contains(c.running[edge].Log.String(), reason) })
+	patience.Until(c.t, reason, func() bool { return strings.Contains(c.running[edge].Log.String(), reason) })
 	if c.ready(edge) {
 		c.t.Errorf("%s is ready", edge)
 	}
@@ -113,7 +108,7 @@ func (c *cluster) awaitNewKey(edge string) *transport.Credentials {
 	cfg := c.configs[edge]
 	first, err := transport.LoadConfig{Dir: filepath.Dir(cfg.Identity.Key)}.Read()
 	c.must(err)
-	c.await("a new key", func() bool {
+	patience.Until(c.t, "a new key", func() bool {
 		chain, missing := os.ReadFile(filepath.Join(cfg.Data, keystore.Folder, transport.CertFile))
 		_, mismatch := tls.X509KeyPair(chain, first.KeyPEM)
 		return missing == nil && mismatch != nil

@@ -11,6 +11,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/internal/testkit/loopback"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/transport/simnet"
 )
@@ -33,11 +34,9 @@ func TestCatchUp_ASnapshotOnASlowLink(t *testing.T) {
 		<-time.After(10 * time.Second)
 		loopback.SetPath(t, c.address("eu-1"), c.address("ap-1"), simnet.Path{Delay: 20 * time.Millisecond, BandwidthMbit: 0.5})
 		c.must(c.start("ap-1"))
-		for began := time.Now(); !strings.Contains(c.linkMetrics(), "catch_up_seconds"); <-time.After(time.Second) {
-			if time.Since(began) > time.Minute {
-				t.Fatal("the leader gives no estimate")
-			}
-		}
+		poll.Schedule{Limit: time.Minute, Interval: time.Second}.Until(t, "the leader's estimate", func() bool {
+			return strings.Contains(c.linkMetrics(), "catch_up_seconds")
+		})
 		metrics := c.linkMetrics()
 		c.match(c.doctor(), `MB of snapshots sent; it is gaining, and should have them in about \d+s`, `!\bdisk\b`, "!restart the node")
 		series := func(name string) string { return fmt.Sprintf(`catch_up_%s{shard="\d",voter="ap-1"} [1-9]`, name) }

@@ -98,7 +98,7 @@ func loseCluster(t *testing.T, l lost) lost {
 		l.openRound = must(session.Play(t.Context(), client.Bet{Mode: "base", StakeMinor: 100}))(t).GetRound()
 	}
 	l.tokens = []string{playerToken, c.token}
-	eventually(t, "a head at the end of an object", func() bool {
+	patience.Until(t, "a head at the end of an object", func() bool {
 		c.run("backup", "now")
 		l.early = must(l.reader(t, "prod").Head(t.Context(), 1))(t)
 		return l.early.Batched.First == 0
@@ -164,7 +164,7 @@ func (l lost) writer(t *testing.T) *backup.Writer {
 func (l lost) await(t *testing.T, cluster string) {
 	t.Helper()
 	nowMS := time.Now().UnixMilli()
-	eventually(t, "the backup", func() bool { return l.reader(t, cluster).RestorePointMS > nowMS })
+	patience.Until(t, "the backup", func() bool { return l.reader(t, cluster).RestorePointMS > nowMS })
 }
 
 func (l lost) manifests(t *testing.T, kind backup.Kind) (all []backup.Manifest) {

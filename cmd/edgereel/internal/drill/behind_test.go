@@ -73,7 +73,7 @@ func (l lost) unmount(t *testing.T) (mount func()) {
 // wantRefused repeats a write until the fence refuses it. No attempt may succeed.
 func (c *cluster) wantRefused(write func(context.Context) error) {
 	c.t.Helper()
-	eventually(c.t, "the refusal", func() bool {
+	patience.Until(c.t, "the refusal", func() bool {
 		ctx, cancel := context.WithTimeout(c.t.Context(), 2*time.Second)
 		defer cancel()
 		err := write(ctx)
@@ -167,7 +167,7 @@ func TestBehind_ACopyNoticesThatTheBackupGrows(t *testing.T) {
 		upload()
 		c = startCluster(t, dir)
 		c.wantFenced()
-		eventually(t, "the growth", func() bool {
+		patience.Until(t, "the growth", func() bool {
 			upload()
 			return strings.Contains(c.run("backup", "status"), "still growing")
 		})
@@ -287,7 +287,7 @@ func TestBehind_AddedShardAndTheRightDisksReturn(t *testing.T) {
 		earlier.mount(t, dir)
 		c = startCluster(t, dir)
 		c.wantFenced()
-		eventually(t, "the fourth voter's proof about the registry", func() bool {
+		patience.Until(t, "the fourth voter's proof about the registry", func() bool {
 			proof, _ := os.ReadFile(filepath.Join(fourth, "behind.json"))
 			return bytes.Contains(proof, []byte(`"group":0`))
 		})
@@ -298,7 +298,7 @@ func TestBehind_AddedShardAndTheRightDisksReturn(t *testing.T) {
 		right.mount(t, dir)
 		c = startCluster(t, dir)
 		c.deposit(l.wallets[anna], "card-3", 100)
-		eventually(t, "the end of the fourth voter's fence", func() bool {
+		patience.Until(t, "the end of the fourth voter's fence", func() bool {
 			return !bytes.Contains(must(os.ReadFile(filepath.Join(fourth, "behind.json")))(t), []byte(`"group"`))
 		})
 		c.run("backup", "now")

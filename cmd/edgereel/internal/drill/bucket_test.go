@@ -207,7 +207,7 @@ func testCold(t *testing.T, b bucket) {
 	if balance := c.show(next.wallets[boris]).GetWallet().GetBalanceMinor(); !strings.HasPrefix(fmt.Sprint(err), "unknown") || balance > 1_500_000 {
 		t.Errorf("the retry of a cold deposit left %d: %v", balance, err)
 	}
-	eventually(t, "the first snapshots", func() bool {
+	patience.Until(t, "the first snapshots", func() bool {
 		return runJSON[restore.Outline](t, 0, "backup", "status", "--cluster", c.file).RestorePointMS > 0
 	})
 	next.await(t, "prod-2")

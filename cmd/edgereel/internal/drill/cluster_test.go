@@ -21,7 +21,7 @@ import (
 	"github.com/edgereel/edgereel/internal/cluster/provision"
 	"github.com/edgereel/edgereel/internal/testkit/loopback"
 	"github.com/edgereel/edgereel/internal/testkit/nodes"
-	"github.com/edgereel/edgereel/internal/util/wait"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/push"
@@ -68,16 +68,8 @@ func runJSON[T any](t *testing.T, wantCode int, args ...string) (report T) {
 	return report
 }
 
-func eventually(t *testing.T, what string, condition func() bool) {
-	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
-	defer cancel()
-	for !condition() {
-		if !wait.For(ctx, 50*time.Millisecond) {
-			t.Fatalf("timed out waiting for %s", what)
-		}
-	}
-}
+// patience is how the tests wait for a cluster.
+var patience = poll.Schedule{Limit: 2 * time.Minute, Interval: 50 * time.Millisecond}
 
 // simulatePast runs the common start of several subtests in virtual time, and returns when
 // it ended. That is shortly before the present, so a subtest can also continue in real time.

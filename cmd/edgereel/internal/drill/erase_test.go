@@ -27,7 +27,7 @@ func TestRestore_RepeatsAnErasure(t *testing.T) {
 		c.run("backup", "now")
 		markMS := time.Now().UnixMilli()
 		for _, id := range []string{euros, dollars, first} {
-			eventually(t, "the shard's clock", func() bool { return c.show(id).GetPosition().GetShardTimeMs() > markMS })
+			patience.Until(t, "the shard's clock", func() bool { return c.show(id).GetPosition().GetShardTimeMs() > markMS })
 		}
 
 		c.run("player", "block", anna, "--self-exclusion", "--until", "forever", "--person", "ben", "--reason", "her doctor's letter")

@@ -41,12 +41,12 @@ func testHistoryLater(t *testing.T, l lost) {
 	if !r.Backup.NeedsHistoryCommand || r.Restored.Shards[0].OmittedSeq < 3*segmentRecords || first.Copied < 4 || again.Copied != 0 || again.Present != first.Copied {
 		t.Fatalf("restored %+v, copied %+v and then %+v", r.Restored, first, again)
 	}
-	eventually(t, "the retry of an old deposit", func() bool {
+	patience.Until(t, "the retry of an old deposit", func() bool {
 		res, _ := c.Deposit(t.Context(), &edgereelv1.DepositRequest{Wallet: l.wallets[anna], TransactionId: "bank-transfer-20", AmountMinor: 10, Currency: "EUR"})
 		return res.GetRepeat()
 	})
 	if tier.Size(false, true) {
-		eventually(t, "a complete ledger", func() bool {
+		patience.Until(t, "a complete ledger", func() bool {
 			return cli.Main(loopback.Context(t), []string{"ledger", "verify", "--cluster", c.file}, strings.NewReader(""), io.Discard, io.Discard) == 0
 		})
 		c.run("backup", "now")

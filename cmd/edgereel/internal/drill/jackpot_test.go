@@ -53,7 +53,7 @@ func (c *cluster) resumeJackpot(wallet string) {
 	if held := playWholeRound(t, session); held.GetJackpot() != nil {
 		t.Errorf("a held pool has paid {%v}", held)
 	}
-	eventually(t, "the pots are compared with the shards", func() bool { return !list().GetRestoring() })
+	patience.Until(t, "the pots are compared with the shards", func() bool { return !list().GetRestoring() })
 	const unpaid = "has awarded 0.01 EUR that no wallet has"
 	before := c.run("operator", "jackpots", "list")
 	c.run("operator", "set", "acme", "--resume-jackpots", "--reason", "reconciled")

@@ -15,7 +15,7 @@ import (
 
 func (c *cluster) awaitBackupStatus(what string, present bool) {
 	c.t.Helper()
-	eventually(c.t, what, func() bool { return strings.Contains(c.run("backup", "status"), what) == present })
+	patience.Until(c.t, what, func() bool { return strings.Contains(c.run("backup", "status"), what) == present })
 }
 
 // The old cluster keeps running throughout, so its backup always ends last.

@@ -117,7 +117,7 @@ func (m *model) stop() {
 func (m *model) mark() {
 	m.running.run("backup", "now")
 	m.current.markMS, m.current.markMinor = time.Now().UnixMilli(), m.current.balanceMinor
-	eventually(m.t, "the shard's clock", func() bool {
+	patience.Until(m.t, "the shard's clock", func() bool {
 		return m.running.show(m.wallets[boris]).GetPosition().GetShardTimeMs() > m.current.markMS
 	})
 }
@@ -175,7 +175,7 @@ func (m *model) moveShards() {
 	run(m.t, 0, "node", "join", strings.TrimSpace(token), "--out", filepath.Join(m.current.dir, "nodes", "eu-2"))
 	m.running.stop()
 	m.start(m.current)
-	eventually(m.t, "the admission", func() bool {
+	patience.Until(m.t, "the admission", func() bool {
 		return len(runJSON[struct{ Invitations []any }](m.t, 0, "cluster", "trust", "--cluster", m.running.file).Invitations) == 0
 	})
 	m.running.run("cluster", "rebalance", "--drain", "eu", "--yes", "--pause", "10ms")
@@ -192,7 +192,7 @@ func (m *model) bringBack() {
 		m.current.balanceMinor--
 		return
 	}
-	eventually(m.t, "the refusal", func() bool {
+	patience.Until(m.t, "the refusal", func() bool {
 		ctx, cancel := context.WithTimeout(m.t.Context(), 2*time.Second)
 		defer cancel()
 		_, err := m.running.Withdraw(ctx, payout)

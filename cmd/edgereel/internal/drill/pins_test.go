@@ -47,7 +47,7 @@ func TestPin_HoldsInAddedShardsAndAfterARestore(t *testing.T) {
 		wantPinned(1, 4, 5)
 		check(t, os.WriteFile(catalogue, fmt.Appendf(nil, "games: [{game: %s}]", game), 0o600))
 		c.run("operator", "catalogue", "set", "acme", catalogue, "--reason", "no pin")
-		eventually(t, "the brand follows the live release", func() bool { return c.modulePlayedIn(5) == successor })
+		patience.Until(t, "the brand follows the live release", func() bool { return c.modulePlayedIn(5) == successor })
 		c.run("ledger", "verify")
 	})
 }

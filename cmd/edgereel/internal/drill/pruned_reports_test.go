@@ -49,7 +49,7 @@ func (c *cluster) copyFeedUntil(store *sqlstore.Store, what string, condition fu
 	copying.Go(func() {
 		analytics.New(slog.New(slog.DiscardHandler), analytics.Pipeline{Name: "reports", Feed: feed, Sink: store}).Run(ctx)
 	})
-	eventually(c.t, what, func() (met bool) {
+	patience.Until(c.t, what, func() (met bool) {
 		_ = store.Read(ctx, func(v *sqlstore.View) error { // it fails until the schema exists
 			met = condition(ctx, v)
 			return nil

@@ -15,6 +15,7 @@ import (
 	"github.com/edgereel/edgereel/internal/backup/restore"
 	"github.com/edgereel/edgereel/internal/proofs/watch"
 	"github.com/edgereel/edgereel/internal/testkit/loopback"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
@@ -80,7 +81,7 @@ func (c *cluster) divideTime(wallet string) string {
 	c.t.Helper()
 	c.run("backup", "now")
 	atMS := c.show(wallet).GetPosition().GetShardTimeMs()
-	eventually(c.t, "the shard's clock", func() bool { return c.show(wallet).GetPosition().GetShardTimeMs() > atMS })
+	patience.Until(c.t, "the shard's clock", func() bool { return c.show(wallet).GetPosition().GetShardTimeMs() > atMS })
 	return restore.TimeText(atMS)
 }
 
@@ -280,9 +281,7 @@ func (c *cluster) seedOf(round string) string {
 
 func (c *cluster) awaitSeed(round string, revealed bool) {
 	c.t.Helper()
-	poll := time.NewTicker(time.Second)
-	defer poll.Stop()
-	eventually(c.t, "the seed", func() bool { <-poll.C; return c.seedOf(round) != "" == revealed })
+	poll.Schedule{Limit: patience.Limit, Interval: time.Second}.Until(c.t, "the seed", func() bool { return c.seedOf(round) != "" == revealed })
 }
 
 func testSeedsOfACopy(t *testing.T, d undoneDay) {

@@ -89,7 +89,7 @@ func (c *cluster) showRetention() retentionReport {
 // awaitPruned returns a shard's boundary once all voters have deleted what precedes it.
 func (c *cluster) awaitPruned(shard int) (seq uint64) {
 	c.t.Helper()
-	eventually(c.t, fmt.Sprint("the pruning of shard ", shard), func() bool {
+	patience.Until(c.t, fmt.Sprint("the pruning of shard ", shard), func() bool {
 		s := c.showRetention().Shards[shard-1]
 		seq = s.PrunedSeq
 		return seq > 0 && len(s.Deleting) == 0
@@ -129,7 +129,7 @@ func playLongAgo(t *testing.T) *aged {
 		c.deposit(a.anna, fmt.Sprint("old-", i), 10)
 		c.deposit(a.held, fmt.Sprint("old-", i), 10)
 	}
-	eventually(t, "the registry's newest rules", func() bool {
+	patience.Until(t, "the registry's newest rules", func() bool {
 		_, err := must(c.client.Node("eu", c.token))(t).GetCheckpoint(t.Context(), &edgereelv1.GetCheckpointRequest{Shard: 1})
 		return err == nil
 	})
@@ -148,7 +148,7 @@ func playLongAgo(t *testing.T) *aged {
 	c.wantFailure(cli.ExitFailed, "unknown_operator", "ledger", "retention", "hold", "typo", "--operator", "acne", "--reason", "test")
 	c.retention("hold", "case-1", "--wallet", a.held)
 	c.run("backup", "now")
-	eventually(t, "the archive", func() bool { return len(oldFiles(t, a.archive, "00000001/*/*", segmentRecords)) > 0 })
+	patience.Until(t, "the archive", func() bool { return len(oldFiles(t, a.archive, "00000001/*/*", segmentRecords)) > 0 })
 	if shards := c.showRetention().Shards; shards[0].PrunedSeq != 0 {
 		t.Fatalf("history within the term was pruned: %+v", shards)
 	}
@@ -200,7 +200,7 @@ func TestRetention(t *testing.T) {
 		c.run("cluster", "confirm-clocks", "--reason", "the cluster was stopped")
 		before, stop := c.show(a.anna).GetWallet().GetBalanceMinor(), c.keepPaying(a.anna)
 		boundary := c.awaitPruned(1)
-		eventually(t, "the deletion from the backup", func() bool { return len(stored(boundary)) == 0 })
+		patience.Until(t, "the deletion from the backup", func() bool { return len(stored(boundary)) == 0 })
 		if paid := stop(); c.show(a.anna).GetWallet().GetBalanceMinor() != before+paid || boundary < 5*segmentRecords {
 			t.Fatalf("the boundary is at %d, and the balance is not %d + %d", boundary, before, paid)
 		}
@@ -387,13 +387,13 @@ func (a *aged) replaceVoter(c *cluster, boundary uint64) {
 	run(t, 0, "node", "join", invited.Token, "--out", dir)
 	c.start(must(config.LoadWith(filepath.Join(dir, "node.yaml"), nil))(t))
 	admin := must(c.client.Node("eu", c.token))(t)
-	eventually(t, "the admission", func() bool {
+	patience.Until(t, "the admission", func() bool {
 		res, err := admin.GetTrust(t.Context(), &edgereelv1.GetTrustRequest{})
 		return err == nil && len(res.GetInvitations()) == 0
 	})
 	c.run("cluster", "login")
 	c.connect()
-	eventually(t, "the new voter's checkpoint", func() bool {
+	patience.Until(t, "the new voter's checkpoint", func() bool {
 		_, err := must(c.client.Node("ap2", c.token))(t).GetCheckpoint(t.Context(), &edgereelv1.GetCheckpointRequest{Shard: 1})
 		return err == nil && len(c.voters["ap2"].Journal(1).Unavailable()) == 0
 	})

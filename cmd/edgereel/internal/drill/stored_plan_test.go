@@ -34,7 +34,7 @@ func (c *cluster) admit(node string, flags ...string) {
 	token := c.run(append([]string{"cluster", "invite", node, "--region", "eu", "--address", address}, flags...)...)
 	run(t, 0, "node", "join", strings.TrimSpace(token), "--out", folder.Node(node))
 	c.start(must(restore.NodeConfig(folder, node))(t))
-	eventually(t, "the admission", func() bool {
+	patience.Until(t, "the admission", func() bool {
 		return len(runJSON[struct{ Invitations []any }](t, 0, "cluster", "trust", "--cluster", c.file).Invitations) == 0
 	})
 }
@@ -155,7 +155,7 @@ func TestLostDisk_KeepsTheNodesAddresses(t *testing.T) {
 			t.Errorf("the join prints %s", said)
 		}
 		c.start(must(restore.NodeConfig(folder, "us"))(t))
-		eventually(t, "the third vote", func() bool { return strings.Contains(c.run("cluster", "status"), "one voter (ap, eu, us)") })
+		patience.Until(t, "the third vote", func() bool { return strings.Contains(c.run("cluster", "status"), "one voter (ap, eu, us)") })
 		check(t, c.voters["eu"].Close())
 		c.deposit(l.wallets[anna], "card-2", 1)
 	})

@@ -23,6 +23,7 @@ import (
 	"github.com/edgereel/edgereel/internal/cluster/keystore"
 	"github.com/edgereel/edgereel/internal/cluster/provision"
 	"github.com/edgereel/edgereel/internal/testkit/nodes"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
@@ -82,18 +83,8 @@ func (c *cluster) must(err error) {
 	}
 }
 
-func (c *cluster) eventually(what string, check func() error) {
-	c.Helper()
-	for end := time.Now().Add(2 * time.Minute); ; <-time.After(100 * time.Millisecond) {
-		err := check()
-		if err == nil {
-			return
-		}
-		if time.Now().After(end) {
-			c.Fatalf("%s: %v", what, err)
-		}
-	}
-}
+// patience is how the tests wait for the cluster.
+var patience = poll.Schedule{Limit: 2 * time.Minute, Interval: 100 * time.Millisecond}
 
 func (c *cluster) address(name string) string {
 	return netip.AddrPortFrom(c.network.AddHost(name), nodes.Port).String()
@@ -186,7 +177,7 @@ func (c *cluster) as(token string) *client.NodeCaller {
 // call repeats an administrator's call until it succeeds.
 func call[Req, Res any](c *cluster, method func(*client.NodeCaller, context.Context, Req) (Res, error), req Req) (res Res) {
 	c.Helper()
-	c.eventually(fmt.Sprintf("%T", req), func() (err error) {
+	patience.NoError(c.T, fmt.Sprintf("%T", req), func() (err error) {
 		res, err = method(c.admin(), c.Context(), req)
 		return err
 	})
@@ -202,7 +193,7 @@ func (c *cluster) join(replaces string, names ...string) {
 			TtlSeconds: 600, Empty: replaces == "", Person: "sre",
 		})
 		host := keystore.Host{Folder: filepath.Join(c.TempDir(), name), Cluster: "test", Node: name, LastIndex: node.LastIndex}
-		c.eventually("join "+name, func() error {
+		patience.NoError(c.T, "join "+name, func() error {
 			_, err := host.Join(func(req *edgereelv1.JoinRequest) (*edgereelv1.JoinResponse, error) {
 				return c.as(invited.GetToken()).Join(c.Context(), req)
 			})
@@ -213,7 +204,7 @@ func (c *cluster) join(replaces string, names ...string) {
 		c.must(err)
 		c.start(name)
 	}
-	c.eventually("the admission", func() error {
+	patience.NoError(c.T, "the admission", func() error {
 		if open := call(c, (*client.NodeCaller).GetTrust, &edgereelv1.GetTrustRequest{}).GetInvitations(); len(open) > 0 {
 			return fmt.Errorf("still invited: %v", open)
 		}
@@ -239,7 +230,7 @@ func (c *cluster) rebalance(goal *edgereelv1.RebalanceGoal) *edgereelv1.PlanReba
 // agree with the placement. It returns the number of shards on each node that has some.
 func (c *cluster) settle() (held map[string]int) {
 	c.Helper()
-	c.eventually("the end of the plan", func() error {
+	patience.NoError(c.T, "the end of the plan", func() error {
 		now := c.placement()
 		if done := int(now.GetMovesDone()); done < len(now.GetMoves()) {
 			return fmt.Errorf("%v waits: %s", now.GetMoves()[done], now.GetWaitingFor())
@@ -296,7 +287,7 @@ func (c *cluster) wantHeld(want map[string]int) {
 
 func (c *cluster) openWallet(player, home string) (id string) {
 	c.Helper()
-	c.eventually("open a wallet", func() error {
+	patience.NoError(c.T, "open a wallet", func() error {
 		res, err := c.client.Operator(c.token).OpenWallet(c.Context(), &edgereelv1.OpenWalletRequest{Player: player, Currency: "EUR", HomeRegion: home})
 		id = res.GetWallet().GetWallet()
 		return err

@@ -89,7 +89,7 @@ func TestErasePlayer(t *testing.T) {
 	run(t, 2, func(c *cluster) {
 		ctx := c.Context()
 		c.leaderOf(1)
-		c.eventually("a second brand", func() error {
+		patience.NoError(c.T, "a second brand", func() error {
 			_, err := c.client.Operator(c.token).SetBrand(ctx, &edgereelv1.SetBrandRequest{Operator: "rival", Create: true, Jurisdiction: new("test"), Reason: "new"})
 			return err
 		})

@@ -51,7 +51,7 @@ func (c *cluster) expireKeys(id string, count int) (files []wallet.KeyFile) {
 	for i := range count / 4 {
 		deposit(fmt.Sprint("young-", i))
 	}
-	c.eventually("the keys leave memory", func() error {
+	patience.NoError(c.T, "the keys leave memory", func() error {
 		if c.leaderOf(1).View(func(sh *wallet.Shard) { files = sh.KeyFiles() }); 16*len(files) != count {
 			return fmt.Errorf("there are %d files", len(files))
 		}
@@ -67,7 +67,7 @@ func (c *cluster) wantOldKeysKnown(id, newTxn string) {
 	deposit := func(txn string) (*edgereelv1.CashResponse, error) {
 		return operator.Deposit(c.Context(), &edgereelv1.DepositRequest{Wallet: id, TransactionId: txn, AmountMinor: 1, Currency: "EUR"})
 	}
-	c.eventually("a new payment", func() error { _, err := deposit(newTxn); return err })
+	patience.NoError(c.T, "a new payment", func() error { _, err := deposit(newTxn); return err })
 	for _, txn := range []string{"old-0", "old-20", "old-47"} {
 		c.wantCode("key_expired")(deposit(txn))
 	}
@@ -78,7 +78,7 @@ func (c *cluster) wantOldKeysKnown(id, newTxn string) {
 
 func (c *cluster) awaitKeyFiles(name string, files []wallet.KeyFile) {
 	c.Helper()
-	c.eventually(name+" has the key files", func() error {
+	patience.NoError(c.T, name+" has the key files", func() error {
 		for _, f := range files {
 			if _, err := keyfiles.DirOf(c.configs[name].Data, 1).Read(f); err != nil {
 				return err
@@ -195,7 +195,7 @@ func (b *backedUp) completeSince(atMS int64) error {
 func (b *backedUp) backUp() {
 	b.Helper()
 	requestedMS := call(b.cluster, (*client.NodeCaller).BackUpNow, &edgereelv1.BackUpNowRequest{}).GetRequestedMs()
-	b.eventually("a complete backup", func() error { return b.completeSince(requestedMS) })
+	patience.NoError(b.T, "a complete backup", func() error { return b.completeSince(requestedMS) })
 	b.must(b.verify())
 }
 
@@ -265,7 +265,7 @@ func TestKeyFiles_WriteOffReachesTheBackup(t *testing.T) {
 		files := c.expireKeys(c.openWallet("ann", "eu"), 48)
 		writeOff := c.loseKeyFile(files[1])
 		b := c.startBackup()
-		c.eventually("a snapshot", func() error {
+		patience.NoError(c.T, "a snapshot", func() error {
 			for _, g := range call(c, (*client.NodeCaller).GetBackup, &edgereelv1.GetBackupRequest{}).GetGroups() {
 				if g.GetGroup() == 1 && g.GetSnapshotMs() > 0 {
 					return nil
@@ -323,7 +323,7 @@ func TestKeyFiles_DoNotReorderCopiedBlocks(t *testing.T) {
 func TestKeyFiles_WithTwoBrandsAndAnAddedShard(t *testing.T) {
 	run(t, 1, func(c *cluster) {
 		id := c.openWallet("ann", "eu")
-		c.eventually("a second brand", func() error {
+		patience.NoError(c.T, "a second brand", func() error {
 			_, err := c.client.Operator(c.token).SetBrand(c.Context(), &edgereelv1.SetBrandRequest{Operator: "rival", Create: true, Jurisdiction: new("test"), Reason: "new"})
 			return err
 		})

@@ -17,7 +17,7 @@ import (
 // awaitPack waits until a node has its oldest segments of shard 1 only in an intact pack.
 func (c *cluster) awaitPack(name string) (file string) {
 	c.Helper()
-	c.eventually(name+" packs its journal", func() error {
+	patience.NoError(c.T, name+" packs its journal", func() error {
 		dir := filepath.Join(c.configs[name].Data, "journal", "??000001") // the first byte numbers the node's replicas
 		packs, _ := filepath.Glob(filepath.Join(dir, "*.pack"))
 		segments, _ := filepath.Glob(filepath.Join(dir, "*.seg"))
@@ -58,7 +58,7 @@ func TestPackedHistory(t *testing.T) {
 		c.must(os.Remove(file))
 		c.must(os.WriteFile(file, intact[:len(intact)/2], 0o400))
 		c.start("us1")
-		c.eventually("the scrub leads to a new pack", func() error {
+		patience.NoError(c.T, "the scrub leads to a new pack", func() error {
 			if b, err := os.ReadFile(file); !slices.Equal(b, intact) {
 				return fmt.Errorf("it has %d of %d bytes: %w", len(b), len(intact), err)
 			}

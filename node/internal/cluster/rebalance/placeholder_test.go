@@ -28,7 +28,7 @@ func TestProofsAfterAWriteOff(t *testing.T) {
 		}
 		wantFailing := func(want float64) {
 			c.Helper()
-			c.eventually("the metric", func() error {
+			patience.NoError(c.T, "the metric", func() error {
 				if got := c.treeFailing("ap1"); got != want {
 					return fmt.Errorf("it is %v, want %v", got, want)
 				}
@@ -37,7 +37,7 @@ func TestProofsAfterAWriteOff(t *testing.T) {
 		}
 		wantSigned := func() {
 			c.Helper()
-			c.eventually("three checkpoints", func() error {
+			patience.NoError(c.T, "three checkpoints", func() error {
 				report, err := watch.Run(c.Context(), watch.Config{
 					Dir: dir, CodeOf: client.CodeOf, Shards: []uint32{1}, Voters: func(uint32) []string { return voters },
 					Ask: func(ctx context.Context, node string, req *edgereelv1.GetCheckpointRequest) (*edgereelv1.GetCheckpointResponse, error) {
@@ -81,7 +81,7 @@ func TestProofsAfterAWriteOff(t *testing.T) {
 			c.must(errors.Join(os.WriteFile(segmentOf(name), intact, 0o600), os.RemoveAll(filepath.Join(c.configs[name].Data, "roots"))))
 		}
 		c.start(voters...)
-		c.eventually("the segment is back", func() error {
+		patience.NoError(c.T, "the segment is back", func() error {
 			_, err := c.nodes["ap1"].Journal(1).Get(1)
 			return err
 		})

@@ -55,7 +55,7 @@ func TestProofsOnAnAddedShard(t *testing.T) {
 		dir := c.TempDir()
 		var pinned []string
 		pin := func(status string) (keys []string) {
-			c.eventually("watch", func() error {
+			patience.NoError(c.T, "watch", func() error {
 				report, err := watch.Run(c.Context(), watch.Config{
 					Dir: dir, CodeOf: client.CodeOf, Shards: []uint32{1, 2}, Voters: func(uint32) []string { return []string{"eu1", "us1", "ap1"} },
 					Ask: func(ctx context.Context, node string, req *edgereelv1.GetCheckpointRequest) (*edgereelv1.GetCheckpointResponse, error) {
@@ -81,7 +81,7 @@ func TestProofsOnAnAddedShard(t *testing.T) {
 		var proofs [][]byte
 		prove := func() {
 			for _, node := range []string{"eu1", "us1", "ap1"} {
-				c.eventually("a proof from "+node, func() error {
+				patience.NoError(c.T, "a proof from "+node, func() error {
 					proof, err := verify.Proof(c.Context(), verify.Config{Client: c.client, Nodes: []string{node}, Token: c.token}, round)
 					if err == nil {
 						proofs = append(proofs, proof)

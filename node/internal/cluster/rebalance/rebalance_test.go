@@ -48,7 +48,7 @@ func (c *cluster) checkLoadIsHiddenFromBrands() {
 	c.must(err)
 	limited, err := issuer.Personal("acme", "kim", []string{"auditor"}, 0, time.Hour)
 	c.must(err)
-	c.eventually("only the cluster's staff see the load", func() error {
+	patience.NoError(c.T, "only the cluster's staff see the load", func() error {
 		all, errAll := c.admin().Status(c.Context())
 		own, errOwn := c.as(limited).Status(c.Context())
 		if err := errors.Join(errAll, errOwn); err != nil {
@@ -76,7 +76,7 @@ func TestLongMoveKeepsTheLastCopy(t *testing.T) {
 			c.settle()
 		}
 		c.rebalance(drain("eu1"))
-		c.eventually("the move waits for the history", func() error {
+		patience.NoError(c.T, "the move waits for the history", func() error {
 			if now := c.placement(); !strings.Contains(now.GetWaitingFor(), "eu2 is fetching sequences") {
 				return fmt.Errorf("the progress is %v", now)
 			}
@@ -86,7 +86,7 @@ func TestLongMoveKeepsTheLastCopy(t *testing.T) {
 		// A voter that was removed while it was down keeps its files too.
 		c.stop("eu1")
 		c.disksLow.Store(false)
-		c.eventually("the move ends without eu1", func() error {
+		patience.NoError(c.T, "the move ends without eu1", func() error {
 			if now := c.placement(); now.GetMovesDone() < 2 {
 				return fmt.Errorf("the progress is %v", now)
 			}
@@ -102,7 +102,7 @@ func TestLongMoveKeepsTheLastCopy(t *testing.T) {
 		c.disksLow.Store(false)
 		c.rebalance(&edgereelv1.RebalanceGoal{Drain: []string{"eu2"}, Undrain: []string{"eu1"}})
 		c.wantHeld(map[string]int{"eu1": 1, "us1": 1, "ap1": 1})
-		c.eventually("the segment spreads", func() error {
+		patience.NoError(c.T, "the segment spreads", func() error {
 			if len(c.nodes["us1"].Journal(1).Unavailable())+len(c.nodes["ap1"].Journal(1).Unavailable()) > 0 {
 				return errors.New("a voter lacks it")
 			}
@@ -151,7 +151,7 @@ func TestLongGrowAndShrink(t *testing.T) {
 // awaitCopying waits until a move has begun and is not finished.
 func (c *cluster) awaitCopying() {
 	c.Helper()
-	c.eventually("a move begins", func() error {
+	patience.NoError(c.T, "a move begins", func() error {
 		if !slices.ContainsFunc(c.placement().GetPlacement().GetShards(), func(s *edgereelv1.ShardPlacement) bool { return len(s.GetJoining()) > 0 }) {
 			return errors.New("no node is joining")
 		}
@@ -233,7 +233,7 @@ func TestLongMembershipChangesFollowThePlacement(t *testing.T) {
 
 		// A plan removes the extra voters that were added by hand.
 		for shard := range uint32(3) {
-			c.eventually("add a voter", func() error {
+			patience.NoError(c.T, "add a voter", func() error {
 				res, err := c.admin().AddVoter(c.Context(), shard, "eu3")
 				if err == nil && !res.GetVoter() {
 					err = errors.New("it is catching up")
@@ -289,7 +289,7 @@ func TestLongNewRegionAndNewShards(t *testing.T) {
 		all := []string{"eu1", "us1", "ap1", "sa1", "af1"}
 		c.stop(all...)
 		c.start("sa1", founder)
-		c.eventually("an election", func() error {
+		patience.NoError(c.T, "an election", func() error {
 			if c.nodes["sa1"].Group(added.GetShard()).Leader() == "" {
 				return errors.New("there is no leader")
 			}

@@ -19,7 +19,7 @@ import (
 // awaitRetention waits until a shard's status meets a condition.
 func (c *cluster) awaitRetention(shard int, what string, met func(*edgereelv1.ShardRetention) bool) (status *edgereelv1.ShardRetention) {
 	c.Helper()
-	c.eventually(what, func() error {
+	patience.NoError(c.T, what, func() error {
 		if status = call(c, (*client.NodeCaller).GetRetention, &edgereelv1.GetRetentionRequest{}).GetShards()[shard-1]; !met(status) {
 			return fmt.Errorf("the status is %v", status)
 		}
@@ -31,7 +31,7 @@ func (c *cluster) awaitRetention(shard int, what string, met func(*edgereelv1.Sh
 // awaitCheckpoint waits until a node has a boundary and the roots before it, and lacks nothing.
 func (c *cluster) awaitCheckpoint(name string, boundary uint64) {
 	c.Helper()
-	c.eventually(name+" has the roots", func() error {
+	patience.NoError(c.T, name+" has the roots", func() error {
 		j := c.nodes[name].Journal(1)
 		roots, err := os.ReadFile(filepath.Join(c.configs[name].Data, datadir.RootsDir, "1"))
 		if j.Boundary().Seq != boundary || len(j.Unavailable()) > 0 || uint64(len(roots)) < 100*boundary/16 {
@@ -56,7 +56,7 @@ func TestRetention_SurvivesMovesAndRecovery(t *testing.T) {
 		hold("old")
 		c.behind.Store(0)
 		<-time.After(2 * clustertime.Interval) // in virtual time, until the voters have agreed
-		c.eventually("the shard's time", func() error {
+		patience.NoError(c.T, "the shard's time", func() error {
 			_, err := c.leaderOf(1).ConfirmClocks(c.Context(), "test")
 			return err
 		})

@@ -39,11 +39,11 @@ func TestLongServicesOnSixVoters(t *testing.T) {
 func (c *cluster) checkServices(hosts []string, goal *edgereelv1.RebalanceGoal) {
 	c.restartWithBackupAndGame()
 	c.join("", hosts...)
-	c.eventually("disable a game", func() error {
+	patience.NoError(c.T, "disable a game", func() error {
 		_, err := c.client.Operator(c.token).SetGame(c.Context(), &edgereelv1.SetGameRequest{Game: "harbor-lines", Reason: "it pays too much"})
 		return err
 	})
-	c.eventually("readiness without shards", c.allReady)
+	patience.NoError(c.T, "readiness without shards", c.allReady)
 	ctx, cancel := context.WithCancel(c.Context())
 	var background sync.WaitGroup
 	defer background.Wait()
@@ -64,7 +64,7 @@ func (c *cluster) checkServices(hosts []string, goal *edgereelv1.RebalanceGoal) 
 		analytics.New(slog.New(slog.DiscardHandler), analytics.Pipeline{Name: "test", Feed: feed, Sink: sink, FromHead: true}).Run(ctx)
 	})
 	added := uint32(len(c.placement().GetPlacement().GetShards()) + 1)
-	c.eventually("the feed starts", func() error { return sink.has(added-1, "deposit", 0) })
+	patience.NoError(c.T, "the feed starts", func() error { return sink.has(added-1, "deposit", 0) })
 
 	func() {
 		defer c.pay("eu")()
@@ -72,11 +72,11 @@ func (c *cluster) checkServices(hosts []string, goal *edgereelv1.RebalanceGoal) 
 		c.settle()
 		c.rebalance(&edgereelv1.RebalanceGoal{AddShards: []string{"us"}})
 		c.settle()
-		c.eventually("the metrics and the load", c.reportsOnlyOwnShards)
+		patience.NoError(c.T, "the metrics and the load", c.reportsOnlyOwnShards)
 	}()
 	paid, err := c.client.Operator(c.token).GetWallet(ctx, c.openWallet("payer-eu", "eu"), false)
 	c.must(err)
-	c.eventually("the feed is complete", func() error {
+	patience.NoError(c.T, "the feed is complete", func() error {
 		// The added shard is read from its beginning, where its operator was set up.
 		return errors.Join(sink.has(added, "deposit", int(paid.GetWallet().GetBalanceMinor())), sink.has(added, "operator", 1))
 	})
@@ -92,7 +92,7 @@ func (c *cluster) checkServices(hosts []string, goal *edgereelv1.RebalanceGoal) 
 		c.Errorf("a shard that does not exist: %v", err)
 	}
 	nowMS := time.Now().UnixMilli()
-	c.eventually("the backup", func() error {
+	patience.NoError(c.T, "the backup", func() error {
 		if b := call(c, (*client.NodeCaller).GetBackup, &edgereelv1.GetBackupRequest{}); len(b.GetGroups()) != int(added)+1 || b.GetRestorePointMs() < nowMS {
 			return fmt.Errorf("it is incomplete: %v", b)
 		}
@@ -160,7 +160,7 @@ func (c *cluster) checkShard(shard uint32) {
 			})
 		}
 	}
-	c.eventually(fmt.Sprint("audit shard ", shard), func() error {
+	patience.NoError(c.T, fmt.Sprint("audit shard ", shard), func() error {
 		var records uint64
 		hash, err := c.admin().HashAt(c.Context(), shard, head.Seq)
 		_, replayErr := c.admin().Replay(c.Context(), shard, 1, 0)

@@ -27,7 +27,7 @@ var byStaff = wallet.Meta{Actor: "test", Reason: "a test"}
 // leaderOf waits until a shard has a leader at the newest ledger version.
 func (c *cluster) leaderOf(shard uint32) (leader *consensus.Group) {
 	c.Helper()
-	c.eventually(fmt.Sprint("a leader of shard ", shard), func() error {
+	patience.NoError(c.T, fmt.Sprint("a leader of shard ", shard), func() error {
 		for _, n := range c.nodes {
 			if g := n.Group(shard); g != nil && g.Leads() && g.Status().Head.Version == wallet.Version {
 				leader = g
@@ -42,7 +42,7 @@ func (c *cluster) leaderOf(shard uint32) (leader *consensus.Group) {
 // commit commits an operation in one shard only, like a call that was interrupted.
 func (c *cluster) commit(shard uint32, step samplesettings.Step) {
 	c.Helper()
-	c.eventually("commit an operation", func() error {
+	patience.NoError(c.T, "commit an operation", func() error {
 		_, err := c.leaderOf(shard).Submit(c.Context(), consensus.Task{Prepare: func(_ context.Context, view func(func(*wallet.Shard))) (op wallet.Op, _ *wallet.Result, _ error) {
 			view(func(sh *wallet.Shard) { op = step(sh) })
 			return op, nil, nil
@@ -73,7 +73,7 @@ func (c *cluster) read(shard uint32, read func(*wallet.Shard) any) (value any) {
 func (c *cluster) recoverAlone(shards uint32) {
 	for shard := uint32(1); shard <= shards; shard++ {
 		seq := c.leaderOf(shard).Status().Head.Seq
-		c.eventually("ap1 catches up", func() error {
+		patience.NoError(c.T, "ap1 catches up", func() error {
 			if at := c.nodes["ap1"].Group(shard).Status().Head.Seq; at < seq {
 				return fmt.Errorf("it is at %d of %d", at, seq)
 			}
@@ -95,7 +95,7 @@ func (c *cluster) recoverAlone(shards uint32) {
 	c.configs["ap1"] = cfg
 	c.start("ap1")
 	for shard := uint32(1); shard <= shards; shard++ {
-		c.eventually("the new epoch", func() error {
+		patience.NoError(c.T, "the new epoch", func() error {
 			_, err := c.leaderOf(shard).Submit(c.Context(), consensus.Propose(wallet.ID{}, &wallet.Operator{Meta: byStaff, Operator: "later"}))
 			return err
 		})
@@ -203,7 +203,7 @@ func TestLeadersCopyTheRegistrysSettings(t *testing.T) {
 			if !sample.Reconciled {
 				continue
 			}
-			c.eventually(sample.Name, func() error {
+			patience.NoError(c.T, sample.Name, func() error {
 				if got, want := c.read(2, sample.Read), c.read(1, sample.Read); !reflect.DeepEqual(got, want) {
 					return fmt.Errorf("shard 2 has %+v, want %+v", got, want)
 				}

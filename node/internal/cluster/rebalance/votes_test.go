@@ -25,7 +25,7 @@ func (c *cluster) groupsFor(node string) []uint32 {
 
 func (c *cluster) addVoter(node string) {
 	c.Helper()
-	c.eventually("add "+node, func() error {
+	patience.NoError(c.T, "add "+node, func() error {
 		res, err := c.admin().AddVoter(c.Context(), 1, node)
 		if err == nil && !res.GetVoter() {
 			err = errors.New("it is catching up")
@@ -36,7 +36,7 @@ func (c *cluster) addVoter(node string) {
 
 func (c *cluster) removeVoter(node string) {
 	c.Helper()
-	c.eventually("remove "+node, func() error {
+	patience.NoError(c.T, "remove "+node, func() error {
 		_, err := c.admin().RemoveVoter(c.Context(), 1, node)
 		return err
 	})
