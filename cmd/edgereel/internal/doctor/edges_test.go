@@ -3,6 +3,7 @@ package doctor_test
 import (
 	"context"
 	"crypto/tls"
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -166,11 +167,26 @@ func TestEdge_ReturnsAfterItsCertificateExpired(t *testing.T) {
 	})
 }
 
+func TestEdge_NeedNotRejoinAfterAnOutage(t *testing.T) {
+	withStoppedEdges(t, []string{"eu-edge"}, func(c *cluster) {
+		c.certify(c.configs["eu-edge"], time.Now().AddDate(-1, 0, 0), time.Hour)
+		c.stop("us-1")
+		c.stop("ap-1")
+		said := fmt.Sprint(c.start("eu-edge"))
+		if !strings.Contains(said, "eu-1: 503 ") || !strings.Contains(said, "retry when the cluster is healthy") || strings.Contains(said, "join it again") {
+			c.t.Errorf("without a quorum, the edge exits with: %s", said)
+		}
+		c.run([]string{"us-1", "ap-1"})
+		c.scaleOut("eu-edge")
+	})
+}
+
 func TestEdge_StaysOutIfRevokedOrLockedOut(t *testing.T) {
 	withStoppedEdges(t, []string{"eu-revoked", "eu-stopped", "eu-running"}, func(c *cluster) {
 		c.want(0, "", "cluster revoke node eu-revoked --person ann")
 		c.want(0, "", rotateCA)
 		c.staysOut("eu-revoked", "the certificate is revoked")
+		c.staysOut("eu-revoked", "they refuse it, so join it again")
 
 		c.scaleOut("eu-running")
 		c.awaitNewKey("eu-running")

@@ -33,7 +33,7 @@ type Dialer interface {
 // Readmit gets a certificate and the trust record for an edge whose certificate has expired or is
 // from a replaced CA (PROTOCOL 55). It must not run concurrently with a renewal.
 func Readmit(ctx context.Context, store *keystore.Store, dialer Dialer) error {
-	failed := errors.New("no voter has readmitted this edge; if they refuse it, join it again (`edgereel cluster invite --help`)")
+	var failures []error
 	for _, peer := range store.Config().Peers {
 		if votes, _ := store.View().Votes(peer.Node); !votes {
 			continue
@@ -42,9 +42,43 @@ func Readmit(ctx context.Context, store *keystore.Store, dialer Dialer) error {
 		if err == nil {
 			return res.install(store)
 		}
-		failed = fmt.Errorf("%w; %s: %w", failed, peer.Node, err)
+		failures = append(failures, fmt.Errorf("%s: %w", peer.Node, err))
+	}
+	failed := errors.New("no voter has readmitted this edge; " + adviceAfter(failures))
+	for _, err := range failures {
+		failed = fmt.Errorf("%w; %w", failed, err)
 	}
 	return failed
+}
+
+// adviceAfter says what to do after the voters' errors. A refusal can come from an outdated trust
+// record, so it counts only if no other voter may still agree.
+func adviceAfter(failures []error) string {
+	const join = "join it again (`edgereel cluster invite --help`)"
+	switch all := errors.Join(failures...); {
+	case errors.As(all, &voterUnavailable{}):
+		return "a voter cannot decide yet, so retry when the cluster is healthy (`edgereel doctor`)"
+	case isRefusal(all):
+		return "they refuse it, so " + join
+	}
+	return "check that it can reach the voters in its peers; if none of them exists any more, " + join
+}
+
+// voterUnavailable is the response of a voter that could not decide on a claim.
+type voterUnavailable struct{ error }
+
+// responseError describes a response other than 200. Up to v0.6.0, a voter gives every error the
+// status 403, so that only the effect in its text tells them apart.
+func responseError(response *http.Response, body []byte) error {
+	err := fmt.Errorf("%s: %.300s", response.Status, bytes.TrimSpace(body))
+	switch {
+	case response.StatusCode == http.StatusServiceUnavailable,
+		bytes.Contains(body, []byte("not_applied_retryable: ")), bytes.Contains(body, []byte("unknown: ")):
+		return voterUnavailable{err}
+	case response.StatusCode == http.StatusForbidden:
+		return claimRefusal{err}
+	}
+	return err
 }
 
 func (r readmission) install(store *keystore.Store) error {
@@ -121,7 +155,7 @@ func postClaim(ctx context.Context, conn net.Conn, host string, claim keystore.C
 		return res, err
 	}
 	if response.StatusCode != http.StatusOK {
-		return res, fmt.Errorf("%s: %.300s", response.Status, bytes.TrimSpace(body))
+		return res, responseError(response, body)
 	}
 	err = json.Unmarshal(body, &res)
 	return res, err

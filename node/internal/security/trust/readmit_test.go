@@ -5,11 +5,14 @@ import (
 	"crypto/ecdsa"
 	"crypto/rand"
 	"crypto/tls"
+	"errors"
+	"net/http"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/internal/cluster/keystore"
 	"github.com/edgereel/edgereel/internal/cluster/provision"
@@ -45,7 +48,7 @@ func (c *trio) claim(node string, issue transport.IssueConfig) keystore.Claim {
 
 func (c *trio) refuses(claim keystore.Claim, reason string) {
 	c.t.Helper()
-	if _, err := c.nodes["a"].readmit(c.t.Context(), claim, testChallenge()); err == nil || !strings.Contains(err.Error(), reason) {
+	if _, err := c.nodes["a"].readmit(c.t.Context(), claim, testChallenge()); !isRefusal(err) || !strings.Contains(err.Error(), reason) {
 		c.t.Errorf("the claim of %q gets %v, want %q", claim.Node, err, reason)
 	}
 }
@@ -137,4 +140,25 @@ func TestReadmit_NotWhileEdgesHaveAVotersRights(t *testing.T) {
 	c := newTrioWithEdge(t)
 	c.nodes["a"].Trusts = func(string) bool { return true }
 	c.refuses(c.claim("e", transport.IssueConfig{}), "voter's rights")
+}
+
+func TestReadmit_AdvisesJoiningOnlyAfterARefusal(t *testing.T) {
+	response := func(status int, body string) error {
+		return responseError(&http.Response{StatusCode: status}, []byte(body))
+	}
+	refused, silent := response(http.StatusForbidden, "the certificate is revoked"), errors.New("connection refused")
+	for name, test := range map[string]struct {
+		failures []error
+		want     string
+	}{
+		"refused":             {[]error{silent, refused}, "they refuse it"},
+		"one may still agree": {[]error{refused, response(http.StatusServiceUnavailable, "set the clocks")}, "retry"},
+		"retryable on v0.6.0": {[]error{response(http.StatusForbidden, api.Refuse("not_activated", "wait").Error())}, "retry"},
+		"undecided on v0.6.0": {[]error{response(http.StatusForbidden, api.Refuse("trust_undecided", "wait").Error())}, "retry"},
+		"unreachable":         {[]error{silent}, "check that it can reach"},
+	} {
+		if got := adviceAfter(test.failures); !strings.Contains(got, test.want) {
+			t.Errorf("%s: the advice is %q, want %q", name, got, test.want)
+		}
+	}
 }

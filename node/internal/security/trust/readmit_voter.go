@@ -23,6 +23,14 @@ type readmission struct {
 	Record json.RawMessage `json:"record"`
 }
 
+// claimRefusal is an error that lies with the edge's claim, so that only joining again helps.
+// Every other error lies with the voter or the cluster.
+type claimRefusal struct{ error }
+
+func (r claimRefusal) Unwrap() error { return r.error }
+
+func isRefusal(err error) bool { return errors.As(err, &claimRefusal{}) }
+
 // challengeOf binds a claim to one TLS connection, so that nobody can replay or relay it.
 func challengeOf(state *tls.ConnectionState) ([]byte, error) {
 	return state.ExportKeyingMaterial("EXPORTER-edgereel-readmit", nil, 32)
@@ -38,7 +46,11 @@ func (s *Service) ReadmitEdges(next http.Handler) http.Handler {
 		w.Header().Set("Connection", "close") // every attempt costs the caller a handshake
 		res, err := s.serveClaim(r)
 		if err != nil {
-			http.Error(w, err.Error(), http.StatusForbidden)
+			status := http.StatusServiceUnavailable
+			if isRefusal(err) {
+				status = http.StatusForbidden
+			}
+			http.Error(w, err.Error(), status)
 			return
 		}
 		w.Header().Set("Content-Type", "application/json")
@@ -50,7 +62,7 @@ func (s *Service) serveClaim(r *http.Request) ([]byte, error) {
 	var claim keystore.Claim
 	challenge, err := challengeOf(r.TLS)
 	if err := errors.Join(err, json.NewDecoder(r.Body).Decode(&claim)); err != nil {
-		return nil, err
+		return nil, claimRefusal{err}
 	}
 	var res readmission
 	if res.Chain, err = s.readmit(r.Context(), claim, challenge); err != nil {
@@ -102,19 +114,19 @@ func (s *Service) checkClaim(v *keystore.View, claim keystore.Claim, challenge [
 	}
 	cert, forgeable, err := v.VerifyClaim(claim, challenge)
 	if err != nil {
-		return nil, issue, err
+		return nil, issue, claimRefusal{err}
 	}
 	cfg, id := s.Store.Config(), identityOf(cert)
 	peer, listed := cfg.Peer(claim.Node)
 	switch {
 	case id.Node != claim.Node || id.Role != transport.RoleNode || !s.knows(v.Record(), claim.Node):
-		return nil, issue, errors.New("this voter knows no such edge")
+		return nil, issue, claimRefusal{errors.New("this voter knows no such edge")}
 	case s.Trusts(claim.Node) || transport.CertifiesVoter(cert):
-		return nil, issue, errors.New("a node with a voter's rights needs an invitation")
+		return nil, issue, claimRefusal{errors.New("a node with a voter's rights needs an invitation")}
 	case !forgeable:
 		return cert, successorOf(cert, id, s.Store.Now()), nil
 	case !listed:
-		return nil, issue, errors.New("this voter has neither the edge's certificate nor its address")
+		return nil, issue, claimRefusal{errors.New("this voter has neither the edge's certificate nor its address")}
 	}
 	// The certificate could name a voter's address, at which clients would then trust its holder.
 	edge := config.Config{Cluster: cfg.Cluster, Node: peer.Node, Region: peer.Region, Peers: []config.Peer{peer}}
