@@ -35,8 +35,10 @@ type recipientReport struct {
 	Player string `json:"player"`
 	Wallet string `json:"wallet"`
 	Rounds uint32 `json:"rounds"` // the rounds granted or cancelled
-	Repeat bool   `json:"repeat"` // true if an earlier request had already done it
+	Repeat bool   `json:"repeat"` // true if an earlier run, or this run's own earlier attempt, had already done it
 	Error  string `json:"error"`  // empty on success; otherwise it starts with the effect
+
+	retried bool
 }
 
 // campaignCall grants or cancels for one recipient.
@@ -60,9 +62,15 @@ func (f *campaignFlags) run(ctx context.Context, std *streams, words progressWor
 		return err
 	}
 	defer closeClient(c)
+	send := func(to recipientReport) (recipientReport, error) {
+		operator := c.Operator(file.OperatorToken)
+		done, err := call(operator, to)
+		done.retried = hasRetried(operator)
+		return done, err
+	}
 	report := &campaignReport{Schema: 1, GrantID: f.ID}
 	if f.Wallet != "" {
-		done, err := call(c.Operator(file.OperatorToken), recipientReport{Wallet: file.Wallet(f.Wallet)})
+		done, err := send(recipientReport{Wallet: file.Wallet(f.Wallet)})
 		if err != nil {
 			return err
 		}
@@ -71,7 +79,7 @@ func (f *campaignFlags) run(ctx context.Context, std *streams, words progressWor
 		shown := startProgress(std.err, words, len(players), !f.JSON && isTerminal(std.err))
 		report.sendAll(ctx, players, func(player string) (recipientReport, error) {
 			defer shown.add(1)
-			return call(c.Operator(file.OperatorToken), recipientReport{Player: player})
+			return send(recipientReport{Player: player})
 		})
 		shown.end()
 	}
@@ -126,7 +134,7 @@ func (r *campaignReport) print(out io.Writer, did string) error {
 		switch {
 		case to.Error != "":
 			fmt.Fprintf(out, "%s: %s\n", printable(to.Player), to.Error)
-		case to.Repeat:
+		case to.Repeat && !to.retried:
 			repeats++
 		default:
 			rounds, wallets = rounds+uint64(to.Rounds), wallets+1

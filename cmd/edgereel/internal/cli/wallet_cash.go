@@ -58,7 +58,7 @@ type cashReport struct {
 	Tombstone      bool   `json:"tombstone"` // true if the original transaction has not arrived; it will be rejected if it does
 	Shard          uint32 `json:"shard"`
 	ShardSeq       uint64 `json:"shard_seq"` // the transaction's position in the ledger
-	Repeat         bool   `json:"repeat"`    // true if this was a retry; the fields above then describe the first attempt
+	Repeat         bool   `json:"repeat"`    // true if an earlier run, or this run's own earlier attempt, had committed it; the fields above then describe that attempt
 	// BalanceNowMinor is the balance at the time of this response.
 	BalanceNowMinor int64 `json:"balance_now_minor"`
 }
@@ -128,7 +128,8 @@ func (c *cashFlags) book(ctx context.Context, std *streams, send func(*client.Op
 	}
 	defer closeClient(conn)
 	c.Wallet = file.Wallet(c.Wallet)
-	res, err := send(conn.Operator(file.OperatorToken))
+	operator := conn.Operator(file.OperatorToken)
+	res, err := send(operator)
 	if err != nil {
 		return err
 	}
@@ -136,8 +137,8 @@ func (c *cashFlags) book(ctx context.Context, std *streams, send func(*client.Op
 	if c.JSON {
 		return printJSON(std.out, report)
 	}
-	text := fmt.Sprintf("%s is in the ledger, the balance is %d (minor units)", report.Transaction, report.BalanceMinor)
-	if report.Repeat {
+	text := fmt.Sprintf("%s is in the ledger, the balance is %d (minor units)", report.Transaction, report.BalanceNowMinor)
+	if report.Repeat && !hasRetried(operator) {
 		text = fmt.Sprintf("%s was in the ledger already: the balance was %d after it and is %d now (minor units)", report.Transaction, report.BalanceMinor, report.BalanceNowMinor)
 	}
 	switch {
@@ -149,6 +150,10 @@ func (c *cashFlags) book(ctx context.Context, std *streams, send func(*client.Op
 	_, err = fmt.Fprintln(std.out, text)
 	return err
 }
+
+// hasRetried reports whether o has sent a request more than once. A response's repeat flag may
+// then refer to o's own first attempt, and does not show that the operation is old.
+func hasRetried(o *client.Operator) bool { return o.Stats().Attempts > o.Stats().Calls }
 
 func (c *cashFlags) report(res *edgereelv1.CashResponse) *cashReport {
 	report := &cashReport{
