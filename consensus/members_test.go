@@ -1,6 +1,7 @@
 package consensus
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -29,7 +30,7 @@ func (c *cluster) addHost(name string) {
 func (c *cluster) change(what string, step func(ctx context.Context, m *Members) (done bool, err error)) {
 	c.t.Helper()
 	var last error
-	for start := time.Now(); time.Since(start) < time.Minute; settle(50 * time.Millisecond) {
+	poll.Schedule{Limit: time.Minute, Interval: 50 * time.Millisecond}.NoError(c.t, what, func() error {
 		for _, name := range c.names {
 			n := c.nodes[name]
 			if !c.alive(n) || !n.group.Leads() {
@@ -40,12 +41,12 @@ func (c *cluster) change(what string, step func(ctx context.Context, m *Members)
 			cancel()
 			if done && err == nil {
 				c.t.Logf("%s: %v", what, n.group.Voters())
-				return
+				return nil
 			}
 			last = err
 		}
-	}
-	c.t.Fatalf("%s: %v", what, last)
+		return cmp.Or(last, errors.New("it is not done"))
+	})
 }
 
 func (c *cluster) admit(name string) {
