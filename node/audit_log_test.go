@@ -13,6 +13,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/api/token"
+	"github.com/edgereel/edgereel/internal/testkit/nodes"
 	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/node/internal/recovery/datadir"
 )
@@ -26,12 +27,7 @@ func TestAuditLog_RepairsWorkWithoutTheRegistry(t *testing.T) {
 		}
 		p.start(t, 0, 1, 2)
 		p.await(t, 0, http.StatusOK, "")
-		poll.Value(t, "the audit log is active", patience, func(context.Context) (active bool, err error) {
-			if state := p.nodes[0].Registry().State(); !state.AtLedger6() {
-				err = fmt.Errorf("the node is at sequence %d, and the registry at %d", state.Seq(), p.nodes[2].Registry().State().Seq())
-			}
-			return err == nil, err
-		})
+		nodes.AwaitReady(t, p.nodes[:]...)
 		must(t, p.nodes[2].Close())
 		<-time.After(5 * time.Second) // virtual time, in which the shard elects a leader
 

@@ -17,6 +17,7 @@ import (
 	"github.com/edgereel/edgereel/api/token"
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/games"
+	"github.com/edgereel/edgereel/internal/testkit/nodes"
 	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/config"
@@ -44,6 +45,7 @@ func withBrandCluster(t *testing.T, builtIn []games.Game, test func(*testing.T, 
 		p.configs[brandEdge].Roles, p.games = []config.Role{config.RoleEdge}, builtIn
 		p.start(t, 0, 1, brandEdge)
 		p.await(t, brandEdge, http.StatusOK, "")
+		nodes.AwaitReady(t, p.nodes[:]...)
 		sre, err := p.issuer(t, cluster1, 0).Operator("sre", []string{token.RoleAdmin}, time.Hour)
 		must(t, err)
 		c := &brandCluster{p, sre}
@@ -67,12 +69,10 @@ func (c *brandCluster) novaToken(t *testing.T) string {
 // awaitProfile waits until both shards and every node's copy of the registry have the same profile, and returns it.
 func (c *brandCluster) awaitProfile(t *testing.T, operator string) *wallet.Operator {
 	t.Helper()
+	nodes.AwaitReady(t, c.nodes[:]...)
 	return poll.Value(t, "one profile everywhere", patience, func(context.Context) (want *wallet.Operator, err error) {
 		want = c.nodes[brandEdge].Registry().State().Operator(operator)
 		for i := range uint32(2) {
-			if held := c.nodes[i].Registry().State().Operator(operator); held.Revision() != want.Revision() {
-				err = fmt.Errorf("node %d is at revision %d, and the edge at %d", i, held.Revision(), want.Revision())
-			}
 			c.nodes[i].Group(i + 1).View(func(s *wallet.Shard) {
 				if held, _ := s.OperatorProfile(operator); want == nil || !slices.Equal(wallet.EncodeOp(&held), wallet.EncodeOp(want)) {
 					err = fmt.Errorf("shard %d is at revision %d, and the edge at %d", i+1, held.Revision(), want.Revision())

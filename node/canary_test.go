@@ -56,14 +56,6 @@ func TestCanary(t *testing.T) {
 	}
 	loopback.Simulate(t, func(t *testing.T) {
 		c := newCluster(t)
-		for i := range c.nodes {
-			poll.Value(t, "the registry is founded", patience, func(context.Context) (bool, error) {
-				if c.nodes[i].Registry().State().Game(canaryGame) == nil {
-					return false, fmt.Errorf("node %d does not know the game", i)
-				}
-				return true, nil
-			})
-		}
 		first := c.nodes[0].Registry().State().Releases(canaryGame)[0]
 		wasm, _ := rebuilt(t, canaryGame, "canary")
 		public := ed25519.PublicKey(bytes.Repeat([]byte{8}, ed25519.PublicKeySize))

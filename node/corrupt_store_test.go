@@ -11,6 +11,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/internal/testkit/loopback"
+	"github.com/edgereel/edgereel/internal/testkit/nodes"
 	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
@@ -22,16 +23,6 @@ func TestNode_CorruptStoreRejoinsRegistry(t *testing.T) {
 	loopback.Simulate(t, func(t *testing.T) {
 		const victim = 2
 		c := newCluster(t)
-		awaitRegistry := func() {
-			t.Helper()
-			poll.Value(t, "the node follows the registry", patience, func(context.Context) (struct{}, error) {
-				if r := c.status(t, victim).GetRegistry(); r.GetLeader() == "" || r.GetRegistrySeq() == 0 || len(r.GetVoters()) != len(c.nodes) {
-					return struct{}{}, fmt.Errorf("its status is {%v}", r)
-				}
-				return struct{}{}, nil
-			})
-		}
-		awaitRegistry()
 		must(t, c.nodes[victim].Close())
 		data := c.configs[victim].Data
 		db, err := os.ReadFile(filepath.Join(data, "node.db"))
@@ -41,7 +32,11 @@ func TestNode_CorruptStoreRejoinsRegistry(t *testing.T) {
 		c.start(victim)
 		_, err = os.Stat(filepath.Join(data, "damaged", "1", "node.db"))
 		must(t, err)
-		awaitRegistry()
+		nodes.AwaitReady(t, c.nodes...)
+		patience.Until(t, "the node follows the registry", func() bool {
+			r := c.status(t, victim).GetRegistry()
+			return r.GetLeader() != "" && len(r.GetVoters()) == len(c.nodes)
+		})
 	})
 }
 

@@ -2,17 +2,13 @@ package node_test
 
 import (
 	"bytes"
-	"context"
-	"errors"
 	"testing"
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/gamelogic/meter"
 	"github.com/edgereel/edgereel/internal/testkit/loopback"
-	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
-	"github.com/edgereel/edgereel/node/registry"
 )
 
 // TestMoveRelease_ModuleNotSpread: a release whose module the cluster does not have goes to
@@ -25,13 +21,7 @@ func TestMoveRelease_ModuleNotSpread(t *testing.T) {
 	}
 	loopback.Simulate(t, func(t *testing.T) {
 		c := newCluster(t)
-		first := poll.Value(t, "the registry is founded", patience, func(context.Context) (*registry.Release, error) {
-			list := c.nodes[0].Registry().State().Releases(releaseGame)
-			if len(list) == 0 {
-				return nil, errors.New("it is not")
-			}
-			return list[0], nil
-		})
+		first := c.nodes[0].Registry().State().Releases(releaseGame)[0]
 		must(t, c.nodes[1].AwaitMeter(t.Context(), meter.Version)) // all nodes are of this build
 		wasm, digest := rebuilt(t, releaseGame, "nowhere")
 		c.push(t, first, digest, wasm)

@@ -234,6 +234,7 @@ func newClusterOn(t *testing.T, change func(cfg *config.Config), disk func(i int
 		c.nodes, c.tels, c.spans = append(c.nodes, nil), append(c.tels, nil), append(c.spans, nil)
 		c.start(i)
 	}
+	nodes.AwaitReady(t, c.nodes...)
 	c.sendLeadersHome()
 	return c
 }

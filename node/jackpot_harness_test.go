@@ -18,6 +18,7 @@ import (
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/games"
 	"github.com/edgereel/edgereel/internal/casino/sandbox"
+	"github.com/edgereel/edgereel/internal/testkit/nodes"
 	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/pools"
 	"github.com/edgereel/edgereel/node"
@@ -86,6 +87,7 @@ func withPots(t *testing.T, layOut func(*pods), test func(*potCluster)) {
 		}
 		layOut(p)
 		p.start(t, 0, 1, 2)
+		nodes.AwaitReady(t, p.nodes[:]...)
 		retried(t, c.brands(c.admin("sre")).SetBrand, &setBrand{Operator: "lumen", Create: true, Seamless: true, Jurisdiction: new("test")})
 		test(c)
 	})

@@ -272,6 +272,10 @@ func (n *Node) Group(shard uint32) *consensus.Group {
 	return nil
 }
 
+// RegistryActivated reports whether this node's copy of the registry follows the newest rules of
+// this build. Like [Node.Group], it is meant for simulations.
+func (n *Node) RegistryActivated() bool { return n.registry.State().Activated() }
+
 // Status returns this node's view of the cluster.
 func (n *Node) Status(ctx context.Context, req *edgereelv1.StatusRequest) (*edgereelv1.StatusResponse, error) {
 	return n.cluster.Status(ctx, req)

@@ -21,6 +21,7 @@ import (
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/games"
 	"github.com/edgereel/edgereel/internal/testkit/loopback"
+	"github.com/edgereel/edgereel/internal/testkit/nodes"
 	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/config"
@@ -99,14 +100,6 @@ func TestReleases(t *testing.T) {
 	}
 	loopback.Simulate(t, func(t *testing.T) {
 		c := newCluster(t)
-		for i := range c.nodes {
-			poll.Value(t, "the registry is founded", patience, func(context.Context) (bool, error) {
-				if c.nodes[i].Registry().State().Game(releaseGame) == nil {
-					return false, fmt.Errorf("node %d does not know the game", i)
-				}
-				return true, nil
-			})
-		}
 		first := c.nodes[0].Registry().State().Releases(releaseGame)[0]
 
 		// A round of several steps is left open on the first version.
@@ -138,11 +131,8 @@ func TestReleases(t *testing.T) {
 		}
 
 		// The registry's leader dies before the release goes live.
-		var leader int
-		poll.Value(t, "the registry has a leader", patience, func(context.Context) (bool, error) {
-			leader = c.index(c.nodes[0].Registry().Leader())
-			return leader >= 0, nil
-		})
+		nodes.AwaitReady(t, c.nodes...)
+		leader := c.index(c.nodes[0].Registry().Leader())
 		must(t, c.nodes[leader].Close())
 		other := (leader + 1) % 3
 		c.moveUntil(t, other, "live")

@@ -79,12 +79,14 @@ func planCluster(t *testing.T, voters, edges []string) *cluster {
 	return c
 }
 
-// run starts nodes, opens a wallet in each region, and waits until the registry has activated its
-// rules. The shards can be ready up to a second before that.
+// run starts nodes, waits until they are ready, and opens a wallet in each region.
 func (c *cluster) run(names []string) *cluster {
+	var started []*node.Node
 	for _, name := range names {
 		c.must(c.start(name))
+		started = append(started, c.running[name].Node)
 	}
+	nodes.AwaitReady(c.t, started...)
 	c.asOperator(time.Minute, func(ctx context.Context, o *client.Operator) {
 		for _, region := range c.regions {
 			opened, err := o.OpenWallet(ctx, &edgereelv1.OpenWalletRequest{Player: region, Currency: "EUR", HomeRegion: region})
@@ -92,7 +94,6 @@ func (c *cluster) run(names []string) *cluster {
 			c.wallets = append(c.wallets, opened.GetWallet().GetWallet())
 		}
 	})
-	c.want(0, "", "cluster activate")
 	return c
 }
 

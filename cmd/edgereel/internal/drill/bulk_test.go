@@ -66,6 +66,7 @@ func startOnContinents(t *testing.T, seed uint64) *cluster {
 	}
 	t.Cleanup(c.stop)
 	<-time.After(15 * time.Second) // the leaders move to their home regions
+	c.awaitReady()
 	c.connect()
 	return c
 }

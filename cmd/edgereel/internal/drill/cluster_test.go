@@ -144,6 +144,16 @@ func (c *cluster) start(configs ...config.Config) {
 	}
 }
 
+// awaitReady is not part of starting a cluster, because many tests examine a restored one before it is ready.
+func (c *cluster) awaitReady() {
+	c.t.Helper()
+	var voters []*node.Node
+	for _, n := range c.voters {
+		voters = append(voters, n.Node)
+	}
+	nodes.AwaitReady(c.t, voters...)
+}
+
 func (c *cluster) stop() {
 	var closing sync.WaitGroup
 	for _, n := range c.voters {

@@ -117,6 +117,7 @@ func playLongAgo(t *testing.T) *aged {
 	a := &aged{lost: newTarget(t), dir: t.TempDir(), archive: t.TempDir(), watched: t.TempDir(), paused: t.TempDir()}
 	a.found(t)
 	c := startClusterAt(t, a.dir, -clusterAge)
+	c.awaitReady()
 	a.anna, a.idle, a.absent, a.held = c.funded(anna), c.funded(boris), c.open("carl", "eu"), c.open("dora", "us")
 	c.block(boris)
 	a.oldRound = c.closedRound(anna, a.anna)
@@ -129,7 +130,7 @@ func playLongAgo(t *testing.T) *aged {
 		c.deposit(a.anna, fmt.Sprint("old-", i), 10)
 		c.deposit(a.held, fmt.Sprint("old-", i), 10)
 	}
-	patience.Until(t, "the registry's newest rules", func() bool {
+	patience.Until(t, "the first checkpoint", func() bool {
 		_, err := must(c.client.Node("eu", c.token))(t).GetCheckpoint(t.Context(), &edgereelv1.GetCheckpointRequest{Shard: 1})
 		return err == nil
 	})

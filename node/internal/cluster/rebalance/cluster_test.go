@@ -113,6 +113,7 @@ func (c *cluster) found(shards int, names ...string) {
 		c.must(err)
 	}
 	c.start(names...)
+	nodes.AwaitReady(c.T, slices.Collect(maps.Values(c.nodes))...)
 	issuer, err := c.made.Tokens()
 	c.must(err)
 	issuer.Now = c.now
