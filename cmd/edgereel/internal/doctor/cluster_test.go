@@ -42,7 +42,7 @@ type cluster struct {
 	configs         map[string]config.Config
 	running         map[string]*nodes.Node
 	wallets         []string
-	// faults has the keys "silent ADDRESS", "cut FROM TO" and "slow NODE".
+	// faults has the keys "silent ADDRESS", "cut FROM TO", "slow NODE" and "paused NODE".
 	faults sync.Map
 	// These apply to the nodes that start next. With servesTCP, a silent node responds over TCP.
 	servesTCP   bool
@@ -167,6 +167,9 @@ func (c *cluster) start(name string) error {
 			s.Commit = func(_ <-chan struct{}, commit func() error) error {
 				if c.has("slow", name) {
 					wait.For(c.t.Context(), 15*time.Second)
+				}
+				if c.has("paused", name) {
+					wait.For(c.t.Context(), 7*time.Second) // longer than an attempt, and shorter than a call
 				}
 				return commit()
 			}

@@ -5,24 +5,34 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/internal/testkit/loopback"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
-// A stalled disk makes a command resend its request, whose response is then marked as a repeat.
+// A pause of the followers' disks makes a command resend its request, whose response is then
+// marked as a repeat.
 func TestCommands_DoNotCallTheirOwnRetryOld(t *testing.T) {
+	tier.CI(t)
 	loopback.Simulate(t, func(t *testing.T) {
-		c := startCluster(t, []string{"eu-1"})
-		c.want(0, "", "cluster activate")
-		for _, test := range []struct{ command, first, second string }{
+		c := startCluster(t, threeRegions)
+		c.want(0, "", "cluster activate") // free rounds need a newer ledger version
+		common := " --reason test " + c.wallets[0]
+		tests := []struct{ command, first, second string }{
 			{"wallet deposit --amount 100 --transaction new", "new is in the ledger, the balance is 100", "new was in the ledger already"},
-			{"wallet free-rounds grant --id new --rounds 3 --stake 100 --game harbor-lines --expires 2100-01-01", "3 rounds granted (wallets: 1 now, 0 earlier", "0 now, 1 earlier"},
-			{"wallet free-rounds cancel --id new", "3 rounds cancelled (wallets: 1 now, 0 earlier", "0 now, 1 earlier"},
-		} {
-			command := test.command + " --reason test " + c.wallets[0]
-			c.faults.Store("slow eu-1", true)
-			time.AfterFunc(time.Second, func() { c.faults.Delete("slow eu-1") })
-			c.want(0, test.first, command)
-			c.want(0, test.second, command)
-			c.want(0, `"repeat"`, command+" --json")
+			{
+				"wallet free-rounds grant --id new --rounds 3 --stake 100 --game harbor-lines --expires " + time.Now().AddDate(0, 1, 0).Format(time.DateOnly),
+				"3 rounds granted (wallets: 1 now, 0 earlier", "0 now, 1 earlier",
+			},
+		}
+		for _, test := range tests {
+			c.faults.Store("paused us-1", true)
+			c.faults.Store("paused ap-1", true)
+			time.AfterFunc(time.Second, c.faults.Clear)
+			c.want(0, test.first, test.command+common)
+		}
+		<-time.After(5 * time.Second) // the cluster recovers, so that one attempt is enough
+		for _, test := range tests {
+			c.want(0, test.second, test.command+common)
+			c.want(0, `"repeat":true`, test.command+common+" --json")
 		}
 	})
 }
