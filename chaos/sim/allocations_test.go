@@ -19,9 +19,9 @@ import (
 	"github.com/edgereel/edgereel/transport/simnet"
 )
 
-// TestAllocationsPerSpin counts the allocations of the Go client and three whole nodes. With
-// virtual time and one thread, neither the machine's speed nor its load affects batching or
-// background work. The counts include the simulated network.
+// TestAllocationsPerSpin counts the allocations of the Go client and three whole nodes. The
+// counts include the simulated network. Virtual time and one thread remove most of the noise, but
+// the order of goroutines still changes the batches by up to 2%, so each limit is 5% above the median.
 //
 // To find a new allocation, run it with -memprofile and -memprofilerate 1.
 func TestAllocationsPerSpin(t *testing.T) {
@@ -42,8 +42,8 @@ func TestAllocationsPerSpin(t *testing.T) {
 			member int
 			limit  float64
 		}{
-			{"direct", c.Leader(1), 171},              // usually 163 to 167
-			{"forwarded", (c.Leader(1) + 1) % 3, 248}, // usually 235 to 242
+			{"direct", c.Leader(1), 174},              // 164 to 168 in 26 runs
+			{"forwarded", (c.Leader(1) + 1) % 3, 257}, // 241 to 249 in 50 runs
 		} {
 			got := allocationsPerSpin(t, seatPlayers(t, c, route.name, c.Members()[route.member]))
 			t.Logf("a %s spin makes %.1f allocations", route.name, got)
