@@ -70,7 +70,7 @@ func (c *brandCluster) novaToken(t *testing.T) string {
 func (c *brandCluster) awaitProfile(t *testing.T, operator string) *wallet.Operator {
 	t.Helper()
 	nodes.AwaitReady(t, c.nodes[:]...)
-	return poll.Value(t, "one profile everywhere", patience, func(context.Context) (want *wallet.Operator, err error) {
+	profile := poll.Value(t, "one profile everywhere", patience, func(context.Context) (want *wallet.Operator, err error) {
 		want = c.nodes[brandEdge].Registry().State().Operator(operator)
 		for i := range uint32(2) {
 			c.nodes[i].Group(i + 1).View(func(s *wallet.Shard) {
@@ -81,6 +81,8 @@ func (c *brandCluster) awaitProfile(t *testing.T, operator string) *wallet.Opera
 		}
 		return want, err
 	})
+	nodes.AwaitReady(t, c.nodes[:]...) // the registry may have recorded this profile in the meantime
+	return profile
 }
 
 func TestBrands_CatalogueThroughAnEdge(t *testing.T) {

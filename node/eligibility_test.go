@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/transport/simnet"
 )
@@ -67,13 +68,11 @@ func TestReadiness_EdgeAcrossAnOutage(t *testing.T) {
 }
 
 // leader allows the shard fifteen virtual seconds to have a leader, and returns it.
-func (p *pods) leader(t *testing.T) int {
+func (p *pods) leader(t *testing.T) (i int) {
 	t.Helper()
-	for began := time.Now(); time.Since(began) < 15*time.Second; <-time.After(100 * time.Millisecond) {
-		if i := slices.IndexFunc(p.nodes[:], func(n *node.Node) bool { return n.Group(1).Leads() }); i >= 0 {
-			return i
-		}
-	}
-	t.Fatalf("no node leads:\n%s", p.logs[0])
-	return -1
+	poll.Schedule{Limit: 15 * time.Second, Interval: 100 * time.Millisecond}.Until(t, "a leader of the shard", func() bool {
+		i = slices.IndexFunc(p.nodes[:], func(n *node.Node) bool { return n.Group(1).Leads() })
+		return i >= 0
+	})
+	return i
 }

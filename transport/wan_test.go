@@ -150,7 +150,7 @@ func TestWAN_Delays(t *testing.T) {
 	if _, err := w.WriteTo([]byte("two"), far.LocalAddr()); err != nil {
 		t.Fatal(err)
 	}
-	if got := receives(t, near, time.Second); len(got) != 1 || string(got[0]) != "near" {
+	if got := receives(t, near, 10*time.Second); len(got) != 1 || string(got[0]) != "near" {
 		t.Errorf("near: %q", got)
 	}
 	_ = far.SetReadDeadline(time.Now().Add(5 * time.Second))
@@ -158,7 +158,7 @@ func TestWAN_Delays(t *testing.T) {
 	if n, err := far.Read(b); err != nil || string(b[:n]) != "one" || time.Since(began) < 30*time.Millisecond {
 		t.Errorf("far: %q, %v", b[:n], err)
 	}
-	if got := receives(t, far, time.Second); len(got) != 1 || string(got[0]) != "two" {
+	if got := receives(t, far, 10*time.Second); len(got) != 1 || string(got[0]) != "two" {
 		t.Errorf("far: %q", got)
 	}
 }

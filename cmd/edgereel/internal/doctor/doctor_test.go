@@ -251,11 +251,10 @@ func TestWhySilent(t *testing.T) {
 		t.Cleanup(func() { _ = l.Close() })
 		return l
 	}
-	gone := listen()
-	_ = gone.Close()
-	frozen := listen()
+	gone, frozen := listen(), listen()
 	other := httptest.NewTLSServer(http.NotFoundHandler())
 	defer other.Close()
+	_ = gone.Close() // last, or one of the others could get its port
 	failed := &client.Error{Effect: client.NotAppliedRetryable, Code: client.CodeNoAnswer, Err: errors.New("no answer")}
 	for address, says := range map[string]string{
 		gone.Addr().String(): "no process listens", frozen.Addr().String(): "its process accepts connections but does not respond", other.Listener.Addr().String(): "not signed by the CA",

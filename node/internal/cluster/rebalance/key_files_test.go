@@ -337,7 +337,10 @@ func TestKeyFiles_WithTwoBrandsAndAnAddedShard(t *testing.T) {
 		} {
 			req.Wallet = c.open(rival, req.GetCurrency(), home)
 			for _, repeat := range []bool{false, true} {
-				if res, err := rival.Deposit(c.Context(), req); err != nil || res.GetRepeat() != repeat {
+				before := rival.Stats().Attempts
+				res, err := rival.Deposit(c.Context(), req)
+				resent := rival.Stats().Attempts > before+1 // the response can then repeat the call's own first attempt
+				if err != nil || res.GetBalanceMinor() != 1 || res.GetRepeat() != repeat && (repeat || !resent) {
 					c.Errorf("the other brand's deposit in %s: %v, %v", home, res, err)
 				}
 			}
