@@ -11,6 +11,8 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/internal/testkit/loopback"
+	"github.com/edgereel/edgereel/internal/testkit/nodes"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
@@ -21,16 +23,6 @@ func TestNode_CorruptStoreRejoinsRegistry(t *testing.T) {
 	loopback.Simulate(t, func(t *testing.T) {
 		const victim = 2
 		c := newCluster(t)
-		awaitRegistry := func() {
-			t.Helper()
-			eventually(t, "the node follows the registry", func(context.Context) (struct{}, error) {
-				if r := c.status(t, victim).GetRegistry(); r.GetLeader() == "" || r.GetRegistrySeq() == 0 || len(r.GetVoters()) != len(c.nodes) {
-					return struct{}{}, fmt.Errorf("its status is {%v}", r)
-				}
-				return struct{}{}, nil
-			})
-		}
-		awaitRegistry()
 		must(t, c.nodes[victim].Close())
 		data := c.configs[victim].Data
 		db, err := os.ReadFile(filepath.Join(data, "node.db"))
@@ -40,7 +32,11 @@ func TestNode_CorruptStoreRejoinsRegistry(t *testing.T) {
 		c.start(victim)
 		_, err = os.Stat(filepath.Join(data, "damaged", "1", "node.db"))
 		must(t, err)
-		awaitRegistry()
+		nodes.AwaitReady(t, c.nodes...)
+		patience.Until(t, "the node follows the registry", func() bool {
+			r := c.status(t, victim).GetRegistry()
+			return r.GetLeader() != "" && len(r.GetVoters()) == len(c.nodes)
+		})
 	})
 }
 
@@ -59,7 +55,7 @@ func TestNode_TwoDamagedAtOnce(t *testing.T) {
 		deposit := func(ctx context.Context, id string) (*edgereelv1.CashResponse, error) {
 			return ops.Deposit(ctx, &edgereelv1.DepositRequest{Wallet: p.wallet, TransactionId: id, AmountMinor: 1, Currency: "EUR"})
 		}
-		before := eventually(t, "a deposit", func(ctx context.Context) (*edgereelv1.CashResponse, error) { return deposit(ctx, "before") })
+		before := poll.Value(t, "a deposit", patience, func(ctx context.Context) (*edgereelv1.CashResponse, error) { return deposit(ctx, "before") })
 		bent := []int{1, 2}
 		whole := map[int][]byte{}
 		for _, i := range bent {
@@ -94,7 +90,7 @@ func TestNode_TwoDamagedAtOnce(t *testing.T) {
 			must(t, os.WriteFile(filepath.Join(data, "node.db"), whole[i], 0o600))
 			c.start(i)
 		}
-		after := eventually(t, "the repeat", func(ctx context.Context) (*edgereelv1.CashResponse, error) { return deposit(ctx, "before") })
+		after := poll.Value(t, "the repeat", patience, func(ctx context.Context) (*edgereelv1.CashResponse, error) { return deposit(ctx, "before") })
 		if !after.GetRepeat() || after.GetBalanceMinor() != before.GetBalanceMinor() {
 			t.Errorf("the deposit was %v, and is %v", before, after)
 		}

@@ -23,6 +23,7 @@ import (
 	"github.com/edgereel/edgereel/games"
 	"github.com/edgereel/edgereel/internal/testkit/loopback"
 	"github.com/edgereel/edgereel/internal/testkit/nodes"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/internal/util/wait"
 	"github.com/edgereel/edgereel/node"
@@ -41,7 +42,7 @@ type cluster struct {
 	configs         map[string]config.Config
 	running         map[string]*nodes.Node
 	wallets         []string
-	// faults has the keys "silent ADDRESS", "cut FROM TO" and "slow NODE".
+	// faults has the keys "silent ADDRESS", "cut FROM TO", "slow NODE" and "paused NODE".
 	faults sync.Map
 	// These apply to the nodes that start next. With servesTCP, a silent node responds over TCP.
 	servesTCP   bool
@@ -78,12 +79,14 @@ func planCluster(t *testing.T, voters, edges []string) *cluster {
 	return c
 }
 
-// run starts nodes, opens a wallet in each region, and waits until the registry has activated its
-// rules. The shards can be ready up to a second before that.
+// run starts nodes, waits until they are ready, and opens a wallet in each region.
 func (c *cluster) run(names []string) *cluster {
+	var started []*node.Node
 	for _, name := range names {
 		c.must(c.start(name))
+		started = append(started, c.running[name].Node)
 	}
+	nodes.AwaitReady(c.t, started...)
 	c.asOperator(time.Minute, func(ctx context.Context, o *client.Operator) {
 		for _, region := range c.regions {
 			opened, err := o.OpenWallet(ctx, &edgereelv1.OpenWalletRequest{Player: region, Currency: "EUR", HomeRegion: region})
@@ -91,7 +94,6 @@ func (c *cluster) run(names []string) *cluster {
 			c.wallets = append(c.wallets, opened.GetWallet().GetWallet())
 		}
 	})
-	c.want(0, "", "cluster activate")
 	return c
 }
 
@@ -111,14 +113,13 @@ func (c *cluster) replace(lost, name string) *cluster {
 	c.must(c.start(name))
 	c.voters = append(slices.DeleteFunc(slices.Clone(c.voters), func(v string) bool { return v == lost }), name)
 	c.regions = slices.DeleteFunc(c.regions, func(r string) bool { return r == regionOf(lost) })
-	for began := time.Now(); ; <-time.After(time.Second) {
+	poll.Schedule{Limit: 2 * time.Minute, Interval: time.Second}.NoError(c.t, name+" replaces "+lost, func() error {
 		var status struct{ Health admin.Health }
-		if c.ask(&status, "cluster", "status"); slices.Equal(status.Health.CanLoseNodes, slices.Sorted(slices.Values(c.voters))) {
-			break
-		} else if time.Since(began) > 2*time.Minute {
-			c.t.Fatalf("%s has not replaced %s: %+v", name, lost, status)
+		if c.ask(&status, "cluster", "status"); !slices.Equal(status.Health.CanLoseNodes, slices.Sorted(slices.Values(c.voters))) {
+			return fmt.Errorf("the status is %+v", status)
 		}
-	}
+		return nil
+	})
 	c.want(0, "", "cluster login")
 	return c
 }
@@ -166,6 +167,9 @@ func (c *cluster) start(name string) error {
 			s.Commit = func(_ <-chan struct{}, commit func() error) error {
 				if c.has("slow", name) {
 					wait.For(c.t.Context(), 15*time.Second)
+				}
+				if c.has("paused", name) {
+					wait.For(c.t.Context(), 7*time.Second) // longer than an attempt, and shorter than a call
 				}
 				return commit()
 			}

@@ -3,6 +3,7 @@ package doctor_test
 import (
 	"context"
 	"crypto/tls"
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -19,6 +20,7 @@ import (
 	"github.com/edgereel/edgereel/internal/cluster/keystore"
 	"github.com/edgereel/edgereel/internal/cluster/provision"
 	"github.com/edgereel/edgereel/internal/testkit/loopback"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/transport"
@@ -36,14 +38,8 @@ func withStoppedEdges(t *testing.T, edges []string, test func(*cluster)) {
 	})
 }
 
-func (c *cluster) await(what string, done func() bool) {
-	c.t.Helper()
-	for began := time.Now(); !done(); <-time.After(100 * time.Millisecond) {
-		if time.Since(began) > time.Minute {
-			c.t.Fatalf("gave up waiting for %s", what)
-		}
-	}
-}
+// patience is how the tests wait for an edge.
+var patience = poll.Schedule{Limit: time.Minute, Interval: 100 * time.Millisecond}
 
 func (c *cluster) ready(name string) bool {
 	response := httptest.NewRecorder()
@@ -56,7 +52,7 @@ func (c *cluster) scaleOut(edge string) {
 	c.t.Helper()
 	began := time.Now()
 	c.must(c.start(edge))
-	c.await(edge, func() bool { return c.ready(edge) })
+	patience.Until(c.t, edge, func() bool { return c.ready(edge) })
 	c.t.Logf("%s is ready after %s", edge, time.Since(began))
 	file, err := clusterfile.Read(c.file)
 	c.must(err)
@@ -94,7 +90,7 @@ func (c *cluster) staysOut(edge, reason string) {
 		}
 		return
 	}
-	c.await(reason, func() bool { return strings.Contains(c.running[edge].Log.String(), reason) })
+	patience.Until(c.t, reason, func() bool { return strings.Contains(c.running[edge].Log.String(), reason) })
 	if c.ready(edge) {
 		c.t.Errorf("%s is ready", edge)
 	}
@@ -113,7 +109,7 @@ func (c *cluster) awaitNewKey(edge string) *transport.Credentials {
 	cfg := c.configs[edge]
 	first, err := transport.LoadConfig{Dir: filepath.Dir(cfg.Identity.Key)}.Read()
 	c.must(err)
-	c.await("a new key", func() bool {
+	patience.Until(c.t, "a new key", func() bool {
 		chain, missing := os.ReadFile(filepath.Join(cfg.Data, keystore.Folder, transport.CertFile))
 		_, mismatch := tls.X509KeyPair(chain, first.KeyPEM)
 		return missing == nil && mismatch != nil
@@ -171,11 +167,26 @@ func TestEdge_ReturnsAfterItsCertificateExpired(t *testing.T) {
 	})
 }
 
+func TestEdge_NeedNotRejoinAfterAnOutage(t *testing.T) {
+	withStoppedEdges(t, []string{"eu-edge"}, func(c *cluster) {
+		c.certify(c.configs["eu-edge"], time.Now().AddDate(-1, 0, 0), time.Hour)
+		c.stop("us-1")
+		c.stop("ap-1")
+		said := fmt.Sprint(c.start("eu-edge"))
+		if !strings.Contains(said, "eu-1: 503 ") || !strings.Contains(said, "retry when the cluster is healthy") || strings.Contains(said, "join it again") {
+			c.t.Errorf("without a quorum, the edge exits with: %s", said)
+		}
+		c.run([]string{"us-1", "ap-1"})
+		c.scaleOut("eu-edge")
+	})
+}
+
 func TestEdge_StaysOutIfRevokedOrLockedOut(t *testing.T) {
 	withStoppedEdges(t, []string{"eu-revoked", "eu-stopped", "eu-running"}, func(c *cluster) {
 		c.want(0, "", "cluster revoke node eu-revoked --person ann")
 		c.want(0, "", rotateCA)
 		c.staysOut("eu-revoked", "the certificate is revoked")
+		c.staysOut("eu-revoked", "they refuse it, so join it again")
 
 		c.scaleOut("eu-running")
 		c.awaitNewKey("eu-running")
