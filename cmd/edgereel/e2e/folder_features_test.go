@@ -4,16 +4,19 @@ package e2e
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/internal/testkit/released"
 	"github.com/edgereel/edgereel/internal/testkit/unitgame"
 )
 
-// featureCalls leave the state that v0.3.0 to v0.5.0 introduced in a cluster. Each must succeed.
+// featureCalls leave the state that v0.3.0 to v0.6.0 introduced in a cluster. Each must succeed.
 var featureCalls = []question{
 	// A second brand with a profile, a catalogue and an access policy.
 	{call: "BrandService/SetBrand", body: `{"operator":"nova","create":true,"profile_name":"GB","time_zone":"Asia/Tokyo","frame_origins":["https://nova.example"],"abandoned_after_ms":86400000,"reason":"contract"}`},
@@ -65,15 +68,15 @@ var featureCalls = []question{
 	{run: "cluster token demo-seamless --role operator --json", keep: map[string]string{"casino": "prints.token"}},
 	{call: "OperatorService/OpenWallet", as: "casino", body: `{"player":"demo-eu","currency":"EUR","home_region":"eu-west"}`, keep: map[string]string{"seamless": "answer.wallet.wallet"}},
 
-	// A brand with a pin, an adjusted pot and a ceiling for grants, which winJackpots continues with.
-	{call: "BrandService/SetBrand", body: jackpotBrand},
+	// A brand with a pin, a named tier, an adjusted pot and a ceiling for grants, which winJackpots continues with.
+	{call: "BrandService/SetBrand", body: withLowCap(jackpotBrand)},
+	{call: "BrandService/SetBrand", body: withLowCap(namedTiers)},
 	{call: "BrandService/AdjustJackpot", body: `{"adjustment":` + potTopUp + `,"person":"ann","reason":"launch"}`},
 	{call: "BrandService/AdjustJackpot", body: `{"adjustment":` + potTopUp + `,"person":"ben","reason":"launch"}`},
 	{call: "AccessService/UpdateAccess", body: `{"operator":"luna","unsigned_grants":[{"currency":"EUR","daily_stakes_minor":5000}],"person":"ann","reason":"staff"}`},
 	{run: "cluster token luna --role operator --json", keep: map[string]string{"luna": "prints.token"}},
 	{call: "OperatorService/OpenWallet", as: "luna", body: `{"player":"lucy","currency":"EUR","home_region":"eu-west"}`, keep: map[string]string{"lucky": "answer.wallet.wallet"}},
 	{call: "OperatorService/Deposit", as: "luna", body: `{"wallet":"$lucky","transaction_id":"in-4","amount_minor":200000,"currency":"EUR"}`},
-	{call: "OperatorService/IssuePlayerToken", as: "luna", body: `{"player":"lucy","wallet":"$lucky","ttl_seconds":3600}`, keep: map[string]string{"winner": "answer.token"}},
 
 	// The wallets that useFeatures continues with.
 	{call: "OperatorService/OpenWallet", body: `{"player":"olga","currency":"EUR","home_region":"us-east"}`, keep: map[string]string{"carrying": "answer.wallet.wallet"}},
@@ -82,8 +85,8 @@ var featureCalls = []question{
 	{call: "OperatorService/OpenWallet", body: `{"player":"finn","currency":"USD","home_region":"us-east"}`, keep: map[string]string{"busy": "answer.wallet.wallet"}},
 }
 
-// useFeatures makes featureCalls, wins jackpots, leaves a fraction in a wallet, and seals a journal segment.
-// The script that it returns knows the wallets' ids.
+// useFeatures makes featureCalls, wins jackpots, stores a language file and revisions, leaves a fraction
+// in a wallet, and seals a journal segment. The script that it returns knows the wallets' ids.
 func useFeatures(h *hosts) *script {
 	s := newScript(h.cluster)
 	for _, q := range featureCalls {
@@ -92,13 +95,17 @@ func useFeatures(h *hosts) *script {
 		}
 	}
 
-	winJackpots(h, s)
+	h.must(os.Mkdir(filepath.Join(h.dir, auditorDir), 0o700))
+	write(h.t, filepath.Join(h.dir, auditorDir, jackpotProof), winJackpots(h, s))
+	h.expectJackpots(released.Latest())
+	storeLanguage(h)
 
 	module, sheet := writeUnitGame(h.t)
 	h.studio("push", module, "--par", sheet, "--person", "ann", "--rounds", checkRounds)
 	for _, step := range [][]string{{"approve"}, {"canary", "--share", "50%", "--wait"}, {"promote", "--wait"}} {
 		h.studio(append(step, unitgame.ID+"@1.0.0", "--person", "ben", "--reason", "new game")...)
 	}
+	storeRevisions(h, s, module, sheet)
 	_, last, err := buyOddBonus(h.t.Context(), h.client.Player(s.names["player"], s.names["carrying"]))
 	if err != nil || last.GetCarryFraction() == 0 {
 		h.t.Fatalf("the wallet carries no fraction after {%v}: %v", last, err)
@@ -139,7 +146,7 @@ func storedReads(wallets []string) []question {
 			reads = append(reads, question{call: "OperatorService/GetWallet", as: brand, body: body}, question{call: "OperatorService/GetStatement", as: brand, body: body})
 		}
 	}
-	return reads
+	return append(reads, textReads...)
 }
 
 // clusterReads show the state that a restore replaces.

@@ -13,7 +13,7 @@ import (
 )
 
 // auditorDir holds what an auditor kept of a stored cluster: the checkpoints and keys of
-// `ledger watch`, the proof of a round, and the module that played it.
+// `ledger watch`, the proofs of rounds, and the module that played them.
 const auditorDir = "auditor"
 
 // playFairRound returns a round that `round verify` accepts: the client has asked for the seed's
@@ -36,15 +36,22 @@ func writeProofs(h *hosts, round string) {
 	write(h.t, filepath.Join(dir, "game.wasm"), readFile(h.t, filepath.Join(released.Latest().Source(h.t), "games", "harbor-lines", "harbor-lines.wasm")))
 }
 
-// expectProofs checks that the proof in the stored directory verifies, that every shard extends
-// its stored checkpoint with the given status, and that the round can be proved again.
+// verifyProof returns the command that checks a proof with the module and the keys in an auditor's directory.
+func verifyProof(dir, proof string) []string {
+	return []string{"round", "verify", "--module", filepath.Join(dir, "game.wasm"), "--record", proof, "--keys", filepath.Join(dir, "keys")}
+}
+
+// expectProofs checks that the proofs in the stored directory verify, that every shard extends
+// its stored checkpoint with the given status, and that the rounds can be proved again.
 func (h *hosts) expectProofs(stored, status string) {
 	h.t.Helper()
 	dir := h.t.TempDir() // ledger watch replaces the checkpoints
 	h.must(os.CopyFS(dir, os.DirFS(filepath.Join(stored, auditorDir))))
-	proof := filepath.Join(dir, "proof.json")
-	verify := []string{"round", "verify", "--module", filepath.Join(dir, "game.wasm"), "--record", proof, "--keys", filepath.Join(dir, "keys")}
-	h.ok(h.runAny(verify...))
+	proofs, _ := filepath.Glob(filepath.Join(dir, jackpotProof)) // not every cluster has one
+	proofs = append(proofs, filepath.Join(dir, "proof.json"))
+	for _, proof := range proofs {
+		h.ok(h.runAny(verifyProof(dir, proof)...))
+	}
 
 	h.awaitCheckpoints()
 	var watched struct {
@@ -61,9 +68,11 @@ func (h *hosts) expectProofs(stored, status string) {
 		}
 	}
 
-	round := released.Read[struct{ Round string }](h.t, proof).Round
-	write(h.t, proof, []byte(h.ok(h.run("ledger", "round", round, "--proof"))))
-	h.ok(h.runAny(verify...))
+	for _, proof := range proofs {
+		round := released.Read[struct{ Round string }](h.t, proof).Round
+		write(h.t, proof, []byte(h.ok(h.run("ledger", "round", round, "--proof"))))
+		h.ok(h.runAny(verifyProof(dir, proof)...))
+	}
 }
 
 // awaitCheckpoints waits until every voter has built its trees, which it does in the background.

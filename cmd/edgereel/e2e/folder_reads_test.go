@@ -43,6 +43,9 @@ var unstable = map[string][]string{
 	"HistoryService/GetRetention": {"heldBack", "deleting"},
 	// A node that has just started has not heard from the registry's leader.
 	"BrandService/ListJackpots": {"stale"},
+	// The template has this build's English texts, and a review its sentences. Shards count later rounds.
+	"BrandService/GetBrand":    {"languageJson"},
+	"StudioService/GetRelease": {"registrySeq", "review", "shards", "silentShards"},
 	// Equal wins are listed in any order.
 	"ReportService/ListLargeWins": {"round", "session", "wallet", "shard", "moduleDigest", "balanceMinor", "openedAtMs", "closedAtMs"},
 }
@@ -69,18 +72,29 @@ func lasting(call string, response any) any {
 	return response
 }
 
-// askAsBrand is ask, and first issues a token for the question's brand if the script has none.
-func (s *script) askAsBrand(q question) any {
+// signIn issues a token for a brand, or for the player lucy, if the script has none.
+func (s *script) signIn(who string) {
 	s.c.t.Helper()
-	if q.as != "" && s.names[q.as] == "" {
-		s.askAndKeep(question{run: "cluster token " + q.as + " --role operator --json", keep: map[string]string{q.as: "prints.token"}})
+	switch {
+	case who == "" || s.names[who] != "":
+	case who == "lucy":
+		for _, q := range lucyCalls {
+			s.askSignedIn(q)
+		}
+	default:
+		s.askAndKeep(question{run: "cluster token " + who + " --role operator --json", keep: map[string]string{who: "prints.token"}})
 	}
-	return s.ask(q)
+}
+
+func (s *script) askSignedIn(q question) any {
+	s.c.t.Helper()
+	s.signIn(q.as)
+	return s.askAndKeep(q)
 }
 
 func (s *script) record(questions []question) (reads []keptRead) {
 	for _, q := range questions {
-		reads = append(reads, keptRead{Call: q.call, As: q.as, Body: s.fill(q.body), Response: s.askAsBrand(q)})
+		reads = append(reads, keptRead{Call: q.call, As: q.as, Body: s.fill(q.body), Response: s.askSignedIn(q)})
 	}
 	return reads
 }
@@ -94,7 +108,7 @@ func (c *cluster) expectReads(reads []keptRead) {
 	s := newScript(c)
 	for _, read := range reads {
 		q := question{call: read.Call, as: read.As, body: read.Body}
-		expectNoDifferences(c.t, q.String(), released.Differences(lasting(read.Call, read.Response), s.askAsBrand(q)))
+		expectNoDifferences(c.t, q.String(), released.Differences(lasting(read.Call, read.Response), s.askSignedIn(q)))
 	}
 }
 

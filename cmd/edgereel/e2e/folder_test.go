@@ -161,10 +161,8 @@ func (c *cluster) views(wallets []string) []walletView {
 // version is active, and the ledger verifies with what is played then.
 func TestOpensEarlierFolders(t *testing.T) {
 	tier.CI(t)
-	t.Parallel()
 	program(t)
-	released.Each(t, func(t *testing.T, r released.Release) {
-		t.Parallel()
+	released.Together(t, released.V010, func(t *testing.T, r released.Release) {
 		tarballs, err := filepath.Glob(string(storedBy(r)) + ".tar.*")
 		if err != nil || len(tarballs) != 1 {
 			t.Fatalf("the release has the tarballs %q: %v", tarballs, err)
@@ -185,14 +183,18 @@ func TestOpensEarlierFolders(t *testing.T) {
 		resumed := c.play(90, 3)
 		resumed.aged = k.agedSessions()
 		c.verify(resumed, resumed.finish(0))
+		h := &hosts{cluster: c}
 		if !r.Before(released.V040) {
-			h := &hosts{cluster: c}
 			h.expectDelivered(k.owedWin(t))
 			h.expectProofs(dir, "consistent")
 			h.expectLineage(dir, k.Lineage) // the target was empty, so the voters have written their own records to it
 		}
+		if !r.Before(released.V060) {
+			h.expectTranslatedTerms()
+			h.expectPotsContinue()
+		}
 		if !r.Before(released.V050) {
-			(&hosts{cluster: c}).expectJackpots()
+			h.expectJackpots(r)
 		}
 		c.stop()
 	})

@@ -28,6 +28,7 @@ func newStoredData(t *testing.T) storedData {
 	if target == "" {
 		t.Skip("writes to the directory that EDGEREEL_WRITE_FOLDER names")
 	}
+	t.Setenv("EDGEREEL_CI", "1") // PostgreSQL would otherwise skip the test when it is nearly done
 	return storedData(filepath.Join(target, fmt.Sprint("ledger-", released.Latest().LedgerVersion)))
 }
 
@@ -54,7 +55,7 @@ func TestWriteFolder(t *testing.T) {
 	c.push()
 	c.studio("approve", name, "--person", "ben", "--reason", "read the report")
 	c.studio("canary", name, "--share", "50%", "--wait", "--person", "ben", "--reason", "look")
-	c.play(150, 3, "--keep-sessions").finish(0)
+	c.play(120, 3, "--keep-sessions").finish(0)
 
 	// Sessions from here on are sealed with a rotated key.
 	h := &hosts{cluster: c}

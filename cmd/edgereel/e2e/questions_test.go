@@ -314,3 +314,32 @@ var questionsV050 = []question{
 	{run: "ledger export-round $fair --proof --save-module played.wasm", file: "proof.json"},
 	{run: "round verify --strict --module played.wasm --record proof.json --keys checkpoints/keys"},
 }
+
+// questionsV060 are the calls that v0.6.0 added.
+var questionsV060 = []question{
+	// A tier's display name, and a language file.
+	{call: "BrandService/SetBrand", body: namedTiers},
+	{call: "LobbyService/GetJackpots", as: "james", body: `{"currency":"EUR"}`, until: cappedTierName},
+	{run: "operator show luna --language pt", file: "pt.json"},
+	{run: "operator set luna --language-file pt.json --reason test --json"},
+	{call: "BrandService/SetBrand", as: "luna", body: `{"operator":"luna","language_json":"{\"language\":\"pt\",\"page\":{\"spin\":\"Girar\"}}","reason":"test"}`},
+	{call: "BrandService/GetBrand", body: `{"operator":"luna","language":"pt-BR"}`, until: "Girar"},
+	{call: "LobbyService/GetRules", as: "james", body: `{"language":"pt-BR","page_texts":true}`, until: "Girar"},
+	{call: "BrandService/SetBrand", body: `{"operator":"luna","remove_language":"pt","reason":"test"}`},
+
+	// A revision, and a repeated round.
+	{run: "studio push $games/../sdk/c/example/example.wasm --par $games/../sdk/vectors/lantern-pick.par.json --person ann"},
+	{run: "studio push $games/../sdk/c/example/example.wasm --par $games/../sdk/vectors/lantern-pick.par.json --person ann --front-end $release/front-end"},
+	{run: "cluster issue-token ben --role admin --json", keep: map[string]string{"ben": "prints.token"}},
+	{call: "StudioService/MoveRelease", as: "ben", body: `{"game":"lantern-pick","version":"1.0.0+r1","to":"rejected","person":"ben","reason":"test"}`},
+	{call: "StudioService/GetRelease", body: `{"game":"lantern-pick","version":"1.0.0"}`},
+	{run: "studio show lantern-pick@1.0.0+r1 --json"},
+	{run: "studio try $games/harbor-lines/harbor-lines.wasm --repeat base,100,spin:5.5.5.5.5 --json"},
+
+	// A list of blocks, profiles, and the switches, which change nothing in a new cluster.
+	{call: "OperatorService/BlockPlayer", as: "luna", body: `{"players":["007","nobody"],"key":"list-1","self_exclusion":true,"allow_unknown_player":true,"person":"ann","reason":"test"}`},
+	{call: "ProfilingService/CollectProfiles", body: `{"cpu_ms":0}`},
+	{call: "UpgradeService/Hold", body: `{"draw_algorithm":2}`},
+	{call: "UpgradeService/Hold", body: `{"cap_rule":2}`},
+	{run: "cluster activate --draw-algorithm 2 --cap-rule 2"},
+}

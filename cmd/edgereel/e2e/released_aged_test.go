@@ -83,8 +83,7 @@ func (s agedState) forgetPrunedFounder() {
 // data directories and archives, and then from its backup.
 func TestReleased_AgedCluster(t *testing.T) {
 	tier.CI(t)
-	t.Parallel()
-	released.Since(t, released.V040, func(t *testing.T, r released.Release) {
+	released.Together(t, released.V040, func(t *testing.T, r released.Release) {
 		t.Run("restarted", func(t *testing.T) {
 			h := planHosts(t, program(t), "aged")
 			state := unpackAged(t, r, h.dir)

@@ -15,8 +15,7 @@ import (
 // TestReleased_Backup restores each release's backup as the release left it.
 func TestReleased_Backup(t *testing.T) {
 	tier.CI(t)
-	t.Parallel()
-	released.Since(t, released.V030, func(t *testing.T, r released.Release) {
+	released.Together(t, released.V030, func(t *testing.T, r released.Release) {
 		dir, k := unpackWithBackup(t, r)
 		h := restoreDevBackup(t, dir)
 		h.expectReads(k.Reads)
@@ -26,11 +25,12 @@ func TestReleased_Backup(t *testing.T) {
 			h.expectProofs(dir, "restored")
 			h.expectLineage(dir, k.Lineage)
 		}
-		if !r.Before(released.V050) {
-			h.expectJackpots()
-		}
 		h.ok(h.run("play", "--game", releasedGame, "--rounds", "9", "--players", "3", "--history", "history.jsonl"))
-		h.ok(h.run("ledger", "verify", "--history", "history.jsonl"))
+		if r.Before(released.V050) {
+			h.ok(h.run("ledger", "verify", "--history", "history.jsonl"))
+		} else {
+			h.expectJackpots(r, "--history", "history.jsonl")
+		}
 	})
 }
 

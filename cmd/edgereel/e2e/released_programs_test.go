@@ -14,49 +14,67 @@ import (
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
-// TestReleased_ProgramsAfterUpgrade upgrades and activates a cluster of each release, and then uses
+// TestReleased_ProgramsAfterUpgrade upgrades and activates a cluster of the latest release, and then uses
 // that release's verifiers and clients. A casino cannot upgrade those of its auditors and players.
 func TestReleased_ProgramsAfterUpgrade(t *testing.T) {
 	tier.CI(t)
 	t.Parallel()
-	released.Since(t, released.V040, func(t *testing.T, r released.Release) {
-		h := &hosts{cluster: startClusterOf(t, r.Program(t), t.TempDir(), nil, "--no-reports", "--shards", "3")}
-		algorithm := 2
-		if r == released.V040 {
-			algorithm = 1
-		} else {
-			h.setCappedPool()
-		}
-		h.playAndAudit(r.Program(t), algorithm)
-
-		h.bin = program(t)
-		h.refused(h.run("cluster", "activate", "--draw-algorithm", "2"), "nothing was changed")
-		h.refused(h.run("cluster", "upgrade", "--to", programRelease, "--dry-run", "--check", `test "$NODE" != us-east-1`), "failed for us-east-1")
-		h.upgrade(programRelease, h.bin, "100ms", false)
-		h.ok(h.run("cluster", "activate"))
-		h.expectOutput("restarted nothing", "cluster", "upgrade", "--to", programRelease, "--restart", "false")
-		h.refused(h.run("cluster", "upgrade", "--to", r.Version, "--dry-run"), "is activated")
-		h.ok(h.run("cluster", "rebalance", "--home", "3=eu-west", "--add-shards", "ap-south=1", "--pause", "1ms", "--yes"))
-
-		h.playAndAudit(h.bin, algorithm)
-		h.playAndAudit(r.Program(t), algorithm)
-		t.Run("TypeScript client", func(t *testing.T) { runReleasedClient(t, r, h.cluster) })
-		if advice := h.run("doctor").stdout; strings.Contains(advice, "--draw-algorithm 2") != (algorithm == 1) {
-			t.Errorf("with draw algorithm %d, doctor reports:\n%s", algorithm, advice)
-		}
-		if r == released.V040 {
-			h.expectLostPinsNamed()
-			h.switchDrawsBetweenRestores()
-		} else {
-			h.switchCapRule()
-		}
-	})
+	useProgramsAfterUpgrade(t, released.Latest())
 }
 
-// setCappedPool adds a tier whose pot drops every few rounds.
-func (h *hosts) setCappedPool() {
+// TestLong_ReleasedProgramsAfterUpgrade is TestReleased_ProgramsAfterUpgrade for the older releases.
+// Their clusters also switch the draw algorithm and the cap rule.
+func TestLong_ReleasedProgramsAfterUpgrade(t *testing.T) {
+	tier.Long(t)
+	released.Older(t, released.V040, useProgramsAfterUpgrade)
+}
+
+func useProgramsAfterUpgrade(t *testing.T, r released.Release) {
+	h := &hosts{cluster: startClusterOf(t, r.Program(t), t.TempDir(), nil, "--no-reports", "--shards", "3")}
+	algorithm := 2
+	switch r {
+	case released.V040:
+		algorithm = 1
+	case released.V050:
+		h.setCappedPool("")
+	default:
+		h.setCappedPool(", display_name: " + cappedTierName)
+	}
+	h.playAndAudit(r.Program(t), algorithm)
+
+	h.bin = program(t)
+	if r.Before(released.V060) {
+		h.refused(h.run("cluster", "activate", "--draw-algorithm", "2"), "nothing was changed")
+	}
+	h.refused(h.run("cluster", "upgrade", "--to", programRelease, "--dry-run", "--check", `test "$NODE" != us-east-1`), "failed for us-east-1")
+	h.upgrade(programRelease, h.bin, "100ms", false)
+	h.ok(h.run("cluster", "activate"))
+	h.expectOutput("restarted nothing", "cluster", "upgrade", "--to", programRelease, "--restart", "false")
+	h.refused(h.run("cluster", "upgrade", "--to", r.Version, "--dry-run"), "is activated")
+	h.ok(h.run("cluster", "rebalance", "--home", "3=eu-west", "--add-shards", "ap-south=1", "--pause", "1ms", "--yes"))
+
+	h.playAndAudit(h.bin, algorithm)
+	h.playAndAudit(r.Program(t), algorithm)
+	t.Run("TypeScript client", func(t *testing.T) { runReleasedClient(t, r, h.cluster) })
+	if advice := h.run("doctor").stdout; strings.Contains(advice, "--draw-algorithm 2") != (algorithm == 1) {
+		t.Errorf("with draw algorithm %d, doctor reports:\n%s", algorithm, advice)
+	}
+	switch r {
+	case released.V040:
+		h.expectLostPinsNamed()
+		h.switchDrawsBetweenRestores()
+	case released.V050:
+		h.switchCapRule()
+	default:
+		h.bin = r.Program(t)
+		h.expectOutput(cappedTierName, "operator", "catalogue", "show", "demo")
+	}
+}
+
+// setCappedPool adds a tier whose pot drops every few rounds. It appends moreKeys to the tier's keys.
+func (h *hosts) setCappedPool(moreKeys string) {
 	path := filepath.Join(h.t.TempDir(), "jackpots.yaml")
-	write(h.t, path, []byte(`jackpots: [{id: gold, currency: EUR, games: [harbor-lines], tiers: [{name: grand, rate_ppm: 20000, seed_minor: 1, cap_minor: 101}]}]`))
+	write(h.t, path, []byte(`jackpots: [{id: gold, currency: EUR, games: [harbor-lines], tiers: [{name: grand, rate_ppm: 20000, seed_minor: 1, cap_minor: 101`+moreKeys+`}]}]`))
 	h.ok(h.run("operator", "catalogue", "set", "demo", path, "--reason", "launch"))
 }
 
@@ -73,6 +91,7 @@ func (h *hosts) switchCapRule() {
 		h.t.Errorf("after the switch, doctor reports:\n%s", advice)
 	}
 	h.playAndAudit(h.bin, 2)
+	h.playAndAudit(released.V060.Program(h.t), 2)
 	h.expectOutput("how soon the shards learned", "ledger", "verify")
 }
 

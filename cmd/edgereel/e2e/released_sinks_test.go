@@ -43,8 +43,7 @@ var tablesV050 = []string{"daily_corrections", "jackpot_prizes", "daily_jackpots
 // directory of a release. PostgreSQL serves the cluster's reports.
 func TestReleased_Sinks(t *testing.T) {
 	tier.CI(t)
-	t.Parallel()
-	released.Since(t, released.V030, func(t *testing.T, r released.Release) {
+	released.Together(t, released.V030, func(t *testing.T, r released.Release) {
 		postgres, sqlite, lake := unpackSinks(t, r)
 		continueSinks(t, r, postgres, sqlite, lake)
 	})

@@ -12,14 +12,16 @@ import (
 )
 
 // moving are fields that follow elections and load, and those that another build of a
-// game or another version of the ledger changes. The last two lines list dates, which
-// repeated recordings on one day would not show to vary, and then prose and credentials.
+// game or another version of the ledger changes. The last three lines list dates, which
+// repeated recordings on one day would not show to vary, and then prose, paths and credentials.
 var moving = []string{
-	"applied_index", "appliedIndex", "lag", "last_index", "lastIndex", "leader", "leads", "load_percent", "loadPercent", "node", "term", "voters",
-	"bytes", "fuel", "fuel_per_init", "input", "leaf", "maxWinX", "max_win_x", "moduleBytes", "module_bytes", "result", "rtp", "version",
-	"committed_first", "drawn_at_opening", "last_round", "ledger_version", "opened_seq", "roundTripUs", "shardSeq", "shard_seq",
+	"applied_index", "appliedIndex", "lag", "last_index", "lastIndex", "leader", "leads", "links", "load_percent", "loadPercent", "node", "progress", "term", "voters",
+	"bytes", "data", "fuel", "fuel_per_init", "input", "leaf", "maxWinX", "max_win_x", "moduleBytes", "module_bytes", "result", "rtp", "version",
+	"capRule", "cap_rule", "committed_first", "drawn_at_opening", "last_round", "ledger_version", "opened_seq",
+	"registrySeq", "registry_seq", "roundTripUs", "shardSeq", "shard_seq",
 	"day", "fromDay", "from_day", "lastDay", "last_day", "month", "resetsAtMs", "toDay", "to_day",
-	"about", "authorities", "checkpoint", "description", "explanation", "meaning", "problem", "proofJson", "rulesJson", "seed_problem", "token",
+	"about", "authorities", "checkpoint", "description", "explanation", "history", "languageJson", "meaning", "problem", "proofJson",
+	"repeat_largest", "review", "rulesJson", "seed_problem", "token", "warnings",
 }
 
 // corrected are the released responses that were wrong.
@@ -77,7 +79,7 @@ func TestReleased_Answers(t *testing.T) {
 
 // questionsUpTo returns the calls that a release supports, oldest first.
 func questionsUpTo(r released.Release) []question {
-	added := [][]question{questionsV010, questionsV020, questionsV030, questionsV040, questionsV050}
+	added := [][]question{questionsV010, questionsV020, questionsV030, questionsV040, questionsV050, questionsV060}
 	return slices.Concat(added[:slices.Index(released.All, r)+1]...)
 }
 

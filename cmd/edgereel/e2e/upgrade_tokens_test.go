@@ -15,10 +15,10 @@ import (
 	"github.com/edgereel/edgereel/node/seeds"
 )
 
-// TestUpgrade_NewTokens shows new tokens to v0.3.0, which must refuse those whose limits it
+// TestLong_UpgradeNewTokens shows new tokens to v0.3.0, which must refuse those whose limits it
 // cannot enforce. After the upgrade, doctor finds the wide token that v0.3.0 issued to a brand.
-func TestUpgrade_NewTokens(t *testing.T) {
-	tier.CI(t)
+func TestLong_UpgradeNewTokens(t *testing.T) {
+	tier.Long(t)
 	t.Parallel()
 	c := startClusterOf(t, released.V030.Program(t), t.TempDir(), nil)
 	c.bin = program(t)

@@ -71,11 +71,23 @@ func hashesOf(t *testing.T, j *storage.Journal) string {
 	return out.String()
 }
 
+// firstWith maps each place of a journal's segments to the first release that had it.
+var firstWith = map[string]released.Release{"disk": released.V010, "folder": released.V020, "target": released.V030}
+
+// TestReleased_ConvertsToPacks packs the segments that the latest release's code has written.
 func TestReleased_ConvertsToPacks(t *testing.T) {
 	tier.CI(t)
-	for kind, since := range map[string]released.Release{"disk": released.V010, "folder": released.V020, "target": released.V030} {
+	for kind := range firstWith {
+		t.Run(kind, func(t *testing.T) { convert(t, released.Latest(), kind) })
+	}
+}
+
+// TestLong_ReleasedConvertsToPacks is TestReleased_ConvertsToPacks for the older releases.
+func TestLong_ReleasedConvertsToPacks(t *testing.T) {
+	tier.Long(t)
+	for kind, since := range firstWith {
 		t.Run(kind, func(t *testing.T) {
-			released.Since(t, since, func(t *testing.T, r released.Release) { convert(t, r, kind) })
+			released.Older(t, since, func(t *testing.T, r released.Release) { convert(t, r, kind) })
 		})
 	}
 }

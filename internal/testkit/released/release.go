@@ -17,6 +17,7 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 )
 
@@ -62,6 +63,23 @@ func Since(t *testing.T, first Release, test func(*testing.T, Release)) {
 	for _, r := range All[slices.Index(All, first):] {
 		t.Run(r.String(), func(t *testing.T) { test(t, r) })
 	}
+}
+
+// Together is like Since, but runs two subtests for each CPU at once, which is twice what t.Parallel
+// allows. It is for real-time clusters, which wait about half of the time. Neither the caller nor
+// the subtests should call t.Parallel, so that this load does not disturb other tests.
+func Together(t *testing.T, first Release, test func(*testing.T, Release)) {
+	t.Helper()
+	var subtests sync.WaitGroup
+	running := make(chan struct{}, 2*runtime.GOMAXPROCS(0))
+	for _, r := range slices.Backward(All[slices.Index(All, first):]) { // later releases take longer
+		running <- struct{}{}
+		subtests.Go(func() {
+			defer func() { <-running }()
+			t.Run(r.String(), func(t *testing.T) { test(t, r) })
+		})
+	}
+	subtests.Wait()
 }
 
 // Older is like Since, but leaves out the latest release.
@@ -135,8 +153,12 @@ func (r Release) Source(t *testing.T) string {
 
 // cached returns the path of a cache entry, calling create if it is missing. The
 // entry is renamed into place, so concurrent test processes never see part of one.
+// Only the long tier may use the source and the programs of an older release.
 func (r Release) cached(t *testing.T, name string, create func(path string)) string {
 	t.Helper()
+	if r != Latest() && !r.Recording() && os.Getenv("EDGEREEL_LONG") == "" {
+		t.Fatalf("building %s takes minutes, so this test must start with tier.Long", r)
+	}
 	cache, err := os.UserCacheDir()
 	if err != nil {
 		cache = t.TempDir()

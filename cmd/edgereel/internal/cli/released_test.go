@@ -15,18 +15,23 @@ import (
 // TestReleased_Verbs checks that every released command and flag still exists.
 func TestReleased_Verbs(t *testing.T) {
 	tier.CI(t)
-	released.Each(t, checkReleasedVerbs)
+	printed := map[string]string{} // each call builds the whole command line, and the releases share most verbs
+	help := func(verb ...string) string {
+		name := strings.Join(verb, " ")
+		if printed[name] == "" {
+			var out bytes.Buffer
+			Main(t.Context(), append(verb, "--help"), strings.NewReader(""), &out, &out)
+			printed[name] = out.String()
+		}
+		return printed[name]
+	}
+	released.Each(t, func(t *testing.T, r released.Release) { checkReleasedVerbs(t, r, help) })
 }
 
-func checkReleasedVerbs(t *testing.T, r released.Release) {
+func checkReleasedVerbs(t *testing.T, r released.Release, help released.Help) {
 	noted := released.Recorded(t, r, filepath.Join("../..", r.File("verbs.json")), func() []released.Verb {
 		return released.Verbs(released.HelpOf(r.Program(t)))
 	})
-	help := func(verb ...string) string {
-		var out bytes.Buffer
-		Main(t.Context(), append(verb, "--help"), strings.NewReader(""), &out, &out)
-		return out.String()
-	}
 	if len(noted) < 30 {
 		t.Errorf("only %d verbs", len(noted))
 	}
