@@ -38,7 +38,7 @@ func TestLong_PagesCasino(t *testing.T) {
 	defer balancer.Close()
 	c := startClusterWith(t, t.TempDir(), []string{"EDGEREEL_BROWSER_GAMES_URL=https://" + balancer.Addr().String()})
 	c.balanceBrowsers(balancer)
-	poll.Until(t, "the ledger version is not active", time.Minute, func() bool { return c.risen() >= len(c.file.Nodes) })
+	c.awaitActivation()
 
 	frontEnd := t.TempDir()
 	if err := os.CopyFS(frontEnd, os.DirFS(casinoExample+"/front-end")); err != nil {

@@ -293,6 +293,21 @@ func (c *cluster) leads(names ...string) map[uint32]lead {
 	return best
 }
 
+// awaitActivation waits until every group of every node follows the newest rules of its binary.
+// It is for clusters without an upgrade hold, because it asks by releasing that hold.
+func (c *cluster) awaitActivation() {
+	c.t.Helper()
+	for name, caller := range c.nodes {
+		poll.Schedule{Limit: time.Minute, Interval: 200 * time.Millisecond}.NoError(c.t, "the activation on "+name, func() error {
+			pending, err := caller.Hold(c.t.Context(), false)
+			if err == nil && len(pending) > 0 {
+				err = fmt.Errorf("the groups %v follow older rules", pending)
+			}
+			return err
+		})
+	}
+}
+
 // awaitLeads waits until the nodes given know a leader among them for every
 // shard.
 func (c *cluster) awaitLeads(names ...string) map[uint32]lead {

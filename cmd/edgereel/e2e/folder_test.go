@@ -20,7 +20,6 @@ import (
 	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/released"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
-	"github.com/edgereel/edgereel/wallet"
 )
 
 // kept is what a program said of its folder before it was stopped: every wallet,
@@ -175,9 +174,7 @@ func TestOpensEarlierFolders(t *testing.T) {
 		c := startCluster(t, dir)
 		c.shards = 3 + k.AddedShards
 		c.keeps(k)
-		if r.LedgerVersion < int(wallet.Version) {
-			poll.Until(t, "the newest version is not active", time.Minute, func() bool { return c.risen() == len(c.file.Nodes)+k.AddedShards })
-		}
+		c.awaitActivation()
 		c.awaitExpiry(k)
 		c.keeps(k)
 		goOn(c, k)
@@ -311,16 +308,6 @@ func (k *kept) agedSessions() (sessions []string) {
 		}
 	}
 	return sessions
-}
-
-// risen counts the shards that follow the newest version since this start.
-func (c *cluster) risen() int {
-	logs, _ := filepath.Glob(c.logFile("*"))
-	n := 0
-	for _, path := range logs {
-		n += strings.Count(string(readFile(c.t, path)), `"msg":"ledger version activated"`)
-	}
-	return n
 }
 
 // goOn plays every open round of a folder to its end.

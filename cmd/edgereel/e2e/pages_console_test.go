@@ -8,12 +8,10 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	_ "modernc.org/sqlite" // registers the driver
 
 	"github.com/edgereel/edgereel/internal/testkit/inputs"
-	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
@@ -36,7 +34,7 @@ func TestPages_SupportAgent(t *testing.T) {
 	tier.CI(t)
 	run := pageTests(t)
 	c := startCluster(t, t.TempDir())
-	poll.Until(t, "the ledger version is not active", time.Minute, func() bool { return c.risen() >= len(c.file.Nodes) })
+	c.awaitActivation()
 	inputs.Files(t, "../../../docs/reference/access.md")
 	env := c.consoleTokens(t, map[string]string{
 		"SUPPORT":    "carla --operator demo --role support --login",
@@ -67,7 +65,7 @@ func TestLong_PagesBackOffice(t *testing.T) {
 	tier.Long(t)
 	run := pageTests(t)
 	c := startCluster(t, t.TempDir())
-	poll.Until(t, "the ledger version is not active", time.Minute, func() bool { return c.risen() >= len(c.file.Nodes) })
+	c.awaitActivation()
 	c.ask(new(any), "operator", "create", "zenith", "--jurisdiction", "demo", "--reason", "test")
 	env := c.consoleTokens(t, map[string]string{
 		"OPERATOR": "support --operator demo --role operator",
@@ -93,6 +91,6 @@ func TestLong_PagesWithoutReports(t *testing.T) {
 	tier.Long(t)
 	run := pageTests(t)
 	c := startClusterOf(t, program(t), t.TempDir(), nil, "--no-reports")
-	poll.Until(t, "the ledger version is not active", time.Minute, func() bool { return c.risen() >= len(c.file.Nodes) })
+	c.awaitActivation()
 	run(c.dev, "no-reports.test.js")
 }

@@ -22,7 +22,6 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/internal/casino/pam"
 	"github.com/edgereel/edgereel/internal/casino/sandbox"
-	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -109,7 +108,7 @@ func TestPages_Seamless(t *testing.T) {
 	tier.Long(t)
 	run := pageTests(t)
 	c := startCluster(t, t.TempDir())
-	poll.Until(t, "the ledger version is not active", time.Minute, func() bool { return c.risen() >= len(c.file.Nodes) })
+	c.awaitActivation()
 	casino := c.connectPageCasino(t)
 	run(c.dev, "seamless.test.js", append(c.consoleTokens(t, map[string]string{
 		"NOVA":    "lee --operator nova --role operator",

@@ -65,7 +65,7 @@ func TestLong_PagesPlayers(t *testing.T) {
 	tier.Long(t)
 	run := pageTests(t)
 	c := startCluster(t, t.TempDir())
-	poll.Until(t, "the ledger version is not active", time.Minute, func() bool { return c.risen() >= len(c.file.Nodes) })
+	c.awaitActivation()
 	run(c.dev, "players.test.js", "EDGEREEL_TRUSTED_KEYS="+c.trustedKeys(t, "browser"))
 }
 
@@ -75,7 +75,7 @@ func TestLong_PagesVisit(t *testing.T) {
 	tier.Long(t)
 	run := pageTests(t)
 	c := startCluster(t, t.TempDir())
-	poll.Until(t, "the ledger version is not active", time.Minute, func() bool { return c.risen() >= len(c.file.Nodes) })
+	c.awaitActivation()
 	run(c.dev, "visit.test.js")
 	run(c.dev, "random-input.test.js")
 }
@@ -85,7 +85,7 @@ func TestLong_PagesPrizes(t *testing.T) {
 	tier.Long(t)
 	run := pageTests(t)
 	c := startCluster(t, t.TempDir())
-	poll.Until(t, "the ledger version is not active", time.Minute, func() bool { return c.risen() >= len(c.file.Nodes) })
+	c.awaitActivation()
 	run(c.dev, "bonus.test.js")
 	run(c.dev, "jackpot.test.js")
 }
@@ -93,7 +93,7 @@ func TestLong_PagesPrizes(t *testing.T) {
 func pages(t *testing.T, rounds string) {
 	run := pageTests(t)
 	c := startCluster(t, t.TempDir())
-	poll.Until(t, "seeds are not committed ahead", time.Minute, func() bool { return c.risen() >= len(c.file.Nodes) })
+	c.awaitActivation()
 	c.ask(new(any), "play", "--game", "lantern-ways", "--players", "3", "--stake", "10", "--rounds", rounds)
 	auditor := c.runAny("cluster", "token", "ann", "--role", "auditor", "--config", filepath.Join(c.dir, "nodes", "eu-west-1", "node.yaml"))
 	env := []string{"EDGEREEL_TRUSTED_KEYS=" + c.trustedKeys(t, "browser"), "EDGEREEL_AUDITOR_TOKEN=" + strings.TrimSpace(auditor.stdout), "EDGEREEL_ROUNDS=" + rounds}

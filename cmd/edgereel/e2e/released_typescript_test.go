@@ -9,9 +9,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-	"time"
 
-	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/released"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
@@ -48,7 +46,7 @@ func checkTypeScriptClient(t *testing.T, r released.Release) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			c := startClusterOf(t, program(t), t.TempDir(), nil, "--no-reports")
-			poll.Until(t, "the ledger version is not active", time.Minute, func() bool { return c.risen() >= len(c.file.Nodes) })
+			c.awaitActivation()
 			env := []string{"EDGEREEL_CLUSTER=" + c.file.Path, "NODE_EXTRA_CA_CERTS=" + filepath.Join(c.dir, "ca", "ca.pem")}
 			runIn(t, dir, env, clientTool(t, "node"), "--test", "cluster.test.js")
 		})

@@ -58,7 +58,7 @@ func TestPages_StakeEngine(t *testing.T) {
 	}
 	readFile(t, frontEnd+"/index.html") // Go's test cache has to know of the file
 	c := startCluster(t, t.TempDir())
-	poll.Until(t, "the ledger version is not active", time.Minute, func() bool { return c.risen() >= len(c.file.Nodes) })
+	c.awaitActivation()
 	dir := stakePublication(t)
 	for game, flags := range map[string][]string{"held": {"--hold-wins"}, "unheld": nil} {
 		base := filepath.Join(dir, game)

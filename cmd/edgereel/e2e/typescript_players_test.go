@@ -33,7 +33,7 @@ func TestLong_TypeScriptPlayersOutlastAFreeze(t *testing.T) {
 	tier.Long(t)
 	project := typeScriptProject(t)
 	c := startClusterOf(t, program(t), t.TempDir(), nil, "--shards", "12", "--no-reports")
-	poll.Until(t, "seeds are not committed ahead", time.Minute, func() bool { return c.risen() >= len(c.file.Nodes) })
+	c.awaitActivation()
 	report := c.runTypeScriptPlayers(t, project)
 	t.Logf("%d of %d players used the node that froze", report.Affected, report.Players)
 	for _, name := range []string{"arrival", "before", "frozen", "thawed"} {

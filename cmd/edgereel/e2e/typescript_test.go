@@ -108,7 +108,7 @@ func TestTypeScriptClient(t *testing.T) {
 	program(t)
 	project := typeScriptProject(t)
 	c := startCluster(t, t.TempDir())
-	poll.Until(t, "seeds are not committed ahead", time.Minute, func() bool { return c.risen() >= len(c.file.Nodes) })
+	c.awaitActivation()
 	t.Run("in Node.js over a bad network", func(t *testing.T) {
 		env := []string{"EDGEREEL_CLUSTER=" + c.file.Path, "NODE_EXTRA_CA_CERTS=" + filepath.Join(c.dir, "ca", "ca.pem")}
 		runIn(t, project, env, clientTool(t, "node"), "--test", "cluster.test.js")
@@ -123,7 +123,7 @@ func TestLong_TypeScriptClientWithV020Nodes(t *testing.T) {
 	tier.Long(t)
 	project := typeScriptProject(t)
 	c := startClusterOf(t, released.V020.Program(t), t.TempDir(), nil)
-	poll.Until(t, "seeds are not committed ahead", time.Minute, func() bool { return c.risen() >= len(c.file.Nodes) })
+	c.awaitActivation()
 	env := []string{"EDGEREEL_CLUSTER=" + c.file.Path, "NODE_EXTRA_CA_CERTS=" + filepath.Join(c.dir, "ca", "ca.pem")}
 	runIn(t, project, env, clientTool(t, "node"), "--test", "cluster.test.js")
 }

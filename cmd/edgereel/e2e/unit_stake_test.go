@@ -21,7 +21,6 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/gamelogic"
-	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/released"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/internal/testkit/unitgame"
@@ -83,7 +82,7 @@ func TestLong_UnitStake(t *testing.T) {
 			t.Errorf("studio %s does not say %q: %+v", args[0], want, r)
 		}
 	}
-	poll.Until(t, "the ledger version is not active", time.Minute, func() bool { return c.risen() >= len(c.file.Nodes) })
+	c.awaitActivation()
 	c.studio("push", module, "--par", sheet, "--person", "ann", "--rounds", checkRounds)
 	for _, step := range [][]string{{"approve"}, {"canary", "--share", "50%", "--wait"}, {"promote", "--wait"}} {
 		c.studio(append(step, unitgame.ID+"@1.0.0", "--person", "bob", "--reason", "new game")...)
