@@ -33,6 +33,8 @@ import (
 //
 // Rules 6 let a cluster that comes from rules 1 to 4 keep draw algorithm 1, and added revisions,
 // the profiles of ledger version 9, cap rule 2, awards for several claims at once, and language files.
+//
+// Rules 7 record what a revision was compared with, and require a new review once that has changed.
 const (
 	firstRules    = 1
 	actorRules    = 3
@@ -41,7 +43,8 @@ const (
 	drawRules     = 6
 	revisionRules = 6
 	capRules      = 6
-	newestRules   = 6
+	compareRules  = 7
+	newestRules   = 7
 )
 
 // SupportedRules returns the newest version of the rules that this build can apply.
@@ -65,6 +68,9 @@ const rulesEvery = 10 * time.Second
 
 // Activated reports whether the state needs no newer rules from this build.
 func (s *State) Activated() bool { return s.rules >= newestRules }
+
+// AtLedger9 reports whether the rules that came with ledger version 9 are active.
+func (s *State) AtLedger9() bool { return s.rules >= capRules }
 
 // AtLedger8 reports whether the rules that came with ledger version 8 are active.
 func (s *State) AtLedger8() bool { return s.rules >= pinRules }

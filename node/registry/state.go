@@ -276,6 +276,9 @@ func (s *State) Snapshot() ([]byte, error) {
 func (s *State) forLearner(rules uint32) ([]byte, error) {
 	c := *s
 	c.trust, c.log, c.reservations, c.pots = nil, auditLog{}, nil, Pots{}
+	if rules < compareRules {
+		c.rules = min(c.rules, revisionRules)
+	}
 	if rules < languageRules {
 		c.languages = languageFiles{}
 	}

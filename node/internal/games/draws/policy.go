@@ -82,7 +82,7 @@ func (p *Policy) SwitchCaps(ctx context.Context, rule uint32, actor string) erro
 	}
 	ctx, cancel := context.WithTimeout(ctx, switchTimeout)
 	defer cancel()
-	if p.registry.CatchUp(ctx); !p.registry.State().Activated() {
+	if p.registry.CatchUp(ctx); !p.registry.State().AtLedger9() {
 		return api.Refuse("not_activated", "cap rule 2 needs ledger version 9")
 	}
 	return p.submit(ctx, registry.Op{Person: actor, Actor: actor, SwitchCaps: &registry.SwitchCaps{}})
