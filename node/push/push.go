@@ -318,10 +318,10 @@ func (p *pushed) known() (*registry.Release, error) {
 	switch {
 	case r == nil || r.Replaceable() && !p.repeats(r):
 		return nil, nil
+	case p.revises(r):
+		return state.CurrentRevisionWith(r, p.verified.KeyID, registry.Digest(p.sheet), registry.Digest(p.frontEnd)), nil
 	case p.sameFiles(r):
 		return r, nil
-	case p.revises(r):
-		return r.RevisionWith(p.verified.KeyID, registry.Digest(p.sheet), registry.Digest(p.frontEnd)), nil
 	}
 	return nil, versionExists(r)
 }

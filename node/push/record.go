@@ -40,7 +40,9 @@ func (p *pushed) finish(ctx context.Context, r *registry.Release) error {
 	p.rejected = r.Phase == registry.Rejected
 	last := &edgereelv1.PushResponse{Stage: "recorded", Release: Message(r, state.Seq()), Passed: !r.Replaceable()}
 	if r.Revises() != "" {
-		if last.Release.Review = review.OfRevision(state, r); !last.GetPassed() {
+		last.Release.Review = review.OfRevision(state, r)
+		p.s.sheets().AddChanges(ctx, state, r, last.GetRelease().GetReview())
+		if !last.GetPassed() {
 			last.Failures = r.Open
 		}
 		return p.send.Send(last)
@@ -48,6 +50,7 @@ func (p *pushed) finish(ctx context.Context, r *registry.Release) error {
 	report := p.s.Report(ctx, r)
 	if report != nil {
 		last.Release.Review = review.Of(state.Game(r.Game), r, report)
+		p.s.sheets().AddChanges(ctx, state, r, last.GetRelease().GetReview())
 	}
 	switch {
 	case last.GetPassed():

@@ -3,20 +3,20 @@ package push
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"reflect"
 
 	"github.com/edgereel/edgereel/api"
-	"github.com/edgereel/edgereel/gamelogic/gate"
 	"github.com/edgereel/edgereel/internal/casino/gamerules"
+	"github.com/edgereel/edgereel/node/internal/games/review"
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/storage/blobs"
 )
 
-// revises reports whether this push would be a revision of r, which may be nil.
+// revises reports whether this push would be a revision of r, which may be nil. The release's own
+// files are a revision too while players get others.
 func (p *pushed) revises(r *registry.Release) bool {
-	return r != nil && r.Revisable() && blobs.Digest(r.Module) == p.module && !p.sameFiles(r)
+	return r != nil && r.Revisable() && blobs.Digest(r.Module) == p.module && (!p.sameFiles(r) || !p.sameFiles(r.InForce()))
 }
 
 // revise records the admitted files as a revision of a release, and returns that revision.
@@ -31,10 +31,14 @@ func (p *pushed) revise(ctx context.Context, release *registry.Release) (*regist
 	if err != nil {
 		return nil, err
 	}
-	_, err = p.s.cfg.Registry.Submit(ctx, registry.Op{Actor: p.caller.Holder, Person: p.req.GetPerson(), Revise: &registry.Revise{
+	revise := &registry.Revise{
 		Game: release.Game, Version: release.Version, Module: release.Module, KeyID: p.verified.KeyID,
 		Envelope: registry.Digest(p.envelope), ParSheet: registry.Digest(p.sheet), FrontEnd: registry.Digest(p.frontEnd), Open: open,
-	}})
+	}
+	if p.s.cfg.Registry.State().RecordsComparisons() {
+		revise.Against = release.InForce().Version
+	}
+	_, err = p.s.cfg.Registry.Submit(ctx, registry.Op{Actor: p.caller.Holder, Person: p.req.GetPerson(), Revise: revise})
 	// If the revision exists, another node has just recorded the same push.
 	if refusal, refused := errors.AsType[*registry.Refusal](err); err != nil && (!refused || refusal.Code != registry.CodeVersionExists) {
 		return nil, registryError(err)
@@ -60,10 +64,10 @@ func (p *pushed) awaitRevisions(ctx context.Context, release *registry.Release) 
 // compareWith refuses a PAR sheet that the release's report does not cover. Otherwise it returns
 // the open points: how the push differs from what players get now, beyond wording and artwork.
 func (p *pushed) compareWith(ctx context.Context, release *registry.Release) (open []string, err error) {
-	inForce := release.InForce()
-	checked, _, checkedErr := p.readSheet(ctx, blobs.Digest(release.ParSheet))
-	_, approved, approvedErr := p.readSheet(ctx, blobs.Digest(inForce.ParSheet))
-	sheet, revised, err := p.readSheet(ctx, p.sheet)
+	inForce, sheets := release.InForce(), p.s.sheets()
+	checked, _, checkedErr := sheets.Read(ctx, release.ParSheet)
+	_, approved, approvedErr := sheets.Read(ctx, inForce.ParSheet)
+	sheet, revised, err := sheets.Read(ctx, registry.Digest(p.sheet))
 	if err = cmp.Or(checkedErr, approvedErr, err); err != nil {
 		return nil, api.Refuse("blob_unavailable", "this node cannot read the PAR sheets of %s %s: %w", release.Game, release.Version, opaque{err})
 	}
@@ -71,30 +75,9 @@ func (p *pushed) compareWith(ctx context.Context, release *registry.Release) (op
 		return nil, api.RefuseWithHint("version_exists", "To change only the front end or the rules, push the PAR sheet that was checked. Otherwise raise the version in the manifest.",
 			"version %s of game %s already exists (%s), and its PAR sheet differs in more than the rules", release.Version, release.Game, release.Phase)
 	}
-	if p.frontEnd == (blobs.Digest{}) && !inForce.FrontEnd.IsZero() {
-		open = append(open, "the revision has no front end, so players would get the play page instead of the studio's")
-	}
-	return append(open, gamerules.OpenPoints(approved, revised, p.admission.Manifest.Modes)...), nil
+	return review.OpenPoints(inForce, registry.Digest(p.frontEnd), gamerules.Compare(approved, revised)), nil
 }
 
-// readSheet splits a PAR sheet into its rules, which may be nil, and the rest, without its formatting.
-func (p *pushed) readSheet(ctx context.Context, digest blobs.Digest) (sheet *gate.PAR, rules *gamerules.Rules, err error) {
-	text, err := p.s.cfg.Blobs.Read(digest)
-	if err != nil && p.s.cfg.Fetch != nil {
-		if err = p.s.cfg.Fetch(ctx, digest); err == nil {
-			text, err = p.s.cfg.Blobs.Read(digest)
-		}
-	}
-	if err == nil {
-		sheet, err = gate.ParsePAR(text)
-	}
-	if err == nil && len(sheet.Rules) > 0 {
-		rules, err = gamerules.Decode(sheet.Rules)
-	}
-	if err != nil {
-		return nil, nil, err
-	}
-	sheet.Rules = nil
-	sheet.Design, err = json.Marshal(sheet.Design) // removes white space
-	return sheet, rules, err
+func (s *Service) sheets() review.Sheets {
+	return review.Sheets{Blobs: s.cfg.Blobs, Fetch: s.cfg.Fetch, Log: s.cfg.Logger}
 }

@@ -43,6 +43,8 @@
 // [Revise] gives a release another front end or other rules. A revision has a version such as
 // 1.0.0+r2, and goes through the phases of a release, except canary. It changes nothing that a
 // shard stores. [Release.InForce] returns what players get, and Release.Switches since when.
+// A revision is outdated if the files that it was compared with are no longer in force. It cannot
+// then be promoted, and its approval must name [State.NewComparison].
 //
 // # Versions
 //

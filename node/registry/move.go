@@ -100,10 +100,13 @@ func (e *editing) approve(r *Release) *Refusal {
 	if refusal := e.checkAcceptance(r); refusal != nil {
 		return refusal
 	}
+	if e.outdated(r) {
+		e.acceptComparison(r)
+	}
 	r.ShareX10000 = 0
 	e.step(r, Approved)
 	if r.Unproved {
-		r.History[len(r.History)-1].Accepted = r.Report
+		r.History[len(r.History)-1].Accepted = e.op.Move.Accept
 	}
 	return nil
 }

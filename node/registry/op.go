@@ -119,7 +119,8 @@ type Move struct {
 	// IfModule, if set, must match the release's module. The canary watcher uses it to
 	// roll back only the module that it observed.
 	IfModule Digest `json:"if_module"`
-	// Accept is the report whose open points the approver of an unproved release accepts.
+	// Accept is the report whose open points the approver of an unproved release accepts. For an
+	// outdated revision, it is the result of [State.NewComparison].
 	Accept Digest `json:"accept,omitzero"`
 }
 
@@ -138,6 +139,8 @@ func (op *Op) rulesNeeded() int {
 	switch {
 	case op.SwitchDraws != nil:
 		return drawRules
+	case op.Revise != nil && op.Revise.Against != "":
+		return compareRules
 	case op.Revise != nil:
 		return revisionRules
 	case op.SwitchCaps != nil, op.AwardPot != nil && needsCapRules(op.AwardPot.Claims):

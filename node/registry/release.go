@@ -78,7 +78,7 @@ type Step struct {
 	ShareX10000 uint32 `json:"share_x10000,omitempty"`
 	// Actor is the holder of the token that requested the step, if it was recorded.
 	Actor string `json:"actor,omitempty"`
-	// Accepted is the report whose open points an approval accepted.
+	// Accepted is the report, or the new comparison, whose open points an approval accepted.
 	Accepted Digest `json:"accepted,omitzero"`
 }
 
@@ -147,6 +147,8 @@ type Release struct {
 	Switches  []Switch   `json:"switches,omitempty"`
 	// Open holds the open points of an unproved revision.
 	Open []string `json:"open,omitempty"`
+	// Against is the version that a revision was last compared with. It requires rules 7.
+	Against string `json:"against,omitempty"`
 }
 
 // ServesFrontEnd reports whether the release has a front end that browsers may load. It stays

@@ -79,12 +79,15 @@ func (r *Release) succeed(old *Release) *Refusal {
 }
 
 // checkAcceptance refuses to approve an unproved release unless the approver accepts its
-// current report and gives a reason. That also applies after a rollback.
+// current report and gives a reason. That also applies after a rollback. For an outdated
+// revision, the new comparison takes the place of the report.
 func (e *editing) checkAcceptance(r *Release) *Refusal {
-	switch accepted := e.op.Move.Accept; {
-	case !accepted.IsZero() && accepted != r.Report:
+	switch accepted, outdated := e.op.Move.Accept, e.outdated(r); {
+	case outdated && accepted != e.NewComparison(r):
+		return e.refuseOutdated(r)
+	case !outdated && !accepted.IsZero() && accepted != r.Report:
 		return refuse(CodeStale, "Review the current report.", "the report of %s %s is %s, not %s", r.Game, r.Version, r.Report, accepted)
-	case !r.Unproved:
+	case !outdated && !r.Unproved:
 		return nil
 	case accepted.IsZero():
 		return refuse(CodeWrongState, "Read what is open, and accept it with edgereel studio approve --accept REPORT --reason TEXT.",

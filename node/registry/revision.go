@@ -29,6 +29,8 @@ type Revise struct {
 	FrontEnd Digest `json:"front_end,omitzero"`
 	// Open has a sentence for each change that the approver must accept explicitly.
 	Open []string `json:"open,omitempty"`
+	// Against is the version that the node compared the files with. It requires rules 7.
+	Against string `json:"against,omitempty"`
 }
 
 // Switch records that a release's players get another front end and rules from a time on.
@@ -82,11 +84,15 @@ func (r *Release) InForce() *Release {
 // RevisionWith returns the revision that a key has signed for these files, unless it was rejected.
 func (r *Release) RevisionWith(keyID string, parSheet, frontEnd Digest) *Release {
 	for _, x := range r.Revisions {
-		if x.Phase != Rejected && x.KeyID == keyID && x.ParSheet == parSheet && x.FrontEnd == frontEnd {
+		if x.offers(keyID, parSheet, frontEnd) {
 			return x
 		}
 	}
 	return nil
+}
+
+func (r *Release) offers(keyID string, parSheet, frontEnd Digest) bool {
+	return r.Phase != Rejected && r.KeyID == keyID && r.ParSheet == parSheet && r.FrontEnd == frontEnd
 }
 
 // SignedFiles returns the envelope and the files that it covers besides the module.
@@ -120,6 +126,9 @@ func (e *editing) revise(op *Revise) *Refusal {
 		Studio: base.Studio, Kind: base.Kind, Module: base.Module, ModuleBytes: base.ModuleBytes, Report: base.Report,
 		KeyID: op.KeyID, Pusher: e.op.Person, Envelope: op.Envelope, ParSheet: op.ParSheet, FrontEnd: op.FrontEnd, Open: op.Open, Unproved: len(op.Open) > 0,
 	}
+	if e.RecordsComparisons() {
+		r.Against = base.InForce().Version
+	}
 	base.Revisions = append(base.Revisions, r)
 	e.step(r, Draft)
 	if r.Unproved {
@@ -139,8 +148,10 @@ func (e *editing) checkRevision(op *Revise) *Refusal {
 		return unnamedActor()
 	case base == nil || !base.Revisable() || base.Module != op.Module:
 		return refuse(CodeWrongState, "Check the release's status.", "%s %s is not a checked release of module %s", op.Game, op.Version, op.Module)
-	case base.RevisionWith(op.KeyID, op.ParSheet, op.FrontEnd) != nil:
+	case e.CurrentRevisionWith(base, op.KeyID, op.ParSheet, op.FrontEnd) != nil:
 		return refuse(CodeVersionExists, "List the releases.", "%s %s already has a revision with these files", op.Game, op.Version)
+	case op.Against != "" && op.Against != base.InForce().Version:
+		return refuse(CodeStale, "Push the files again.", "%s %s came into force during the push", op.Game, base.InForce().Version)
 	case len(base.Revisions) >= maxRevisions:
 		return refuse(CodeTooMany, "Push another version.", "%s %s has %d revisions", op.Game, op.Version, maxRevisions)
 	}
@@ -183,6 +194,8 @@ func (e *editing) moveRevision(op *Move, old *Release) *Refusal {
 func (e *editing) checkRevisionMove(op *Move, r *Release) *Refusal {
 	allowed, hint := slices.Contains(movesFrom(op.To), r.Phase), wrongStateHint(op.To)
 	switch op.To {
+	case Approved:
+		allowed = allowed || r.Phase == Approved && e.outdated(r)
 	case Canary:
 		allowed, hint = false, "A revision has no canary. Promote it, and roll it back if necessary."
 	case Rejected:
@@ -196,6 +209,8 @@ func (e *editing) checkRevisionMove(op *Move, r *Release) *Refusal {
 		return refuse(CodeWrongState, hint, "%s %s is %s and cannot become %s", r.Game, r.Version, r.Phase, op.To)
 	case len(r.History) >= maxSteps && !e.withdraws():
 		return tooManySteps(r)
+	case op.To == Live && e.outdated(r):
+		return e.refuseOutdated(r)
 	case op.To == Approved || op.To == Live:
 		return e.signer(r.Studio, r.KeyID)
 	}

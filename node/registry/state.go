@@ -277,6 +277,7 @@ func (s *State) forLearner(rules uint32) ([]byte, error) {
 	c := *s
 	c.trust, c.log, c.reservations, c.pots = nil, auditLog{}, nil, Pots{}
 	if rules < compareRules {
+		c = *c.withoutComparisons()
 		c.rules = min(c.rules, revisionRules)
 	}
 	if rules < languageRules {

@@ -875,7 +875,15 @@ type ReleaseReview struct {
 	Open     []string `protobuf:"bytes,3,rep,name=open,proto3" json:"open,omitempty"`
 	Warnings []string `protobuf:"bytes,4,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	// The game's other pushes that did not pass, newest first.
-	Earlier       []string `protobuf:"bytes,5,rep,name=earlier,proto3" json:"earlier,omitempty"`
+	Earlier []string `protobuf:"bytes,5,rep,name=earlier,proto3" json:"earlier,omitempty"`
+	// The version whose rules the changes start from. It is empty if nothing was compared. Only
+	// GetRelease and Push compare.
+	ComparedWith string `protobuf:"bytes,6,opt,name=compared_with,json=comparedWith,proto3" json:"compared_with,omitempty"`
+	// The changes to the rules. If there are too many to list, an open point or a warning says so.
+	Changes []*RulesChange `protobuf:"bytes,7,rep,name=changes,proto3" json:"changes,omitempty"`
+	// Set if a revision was compared with files that are no longer in force. The digest identifies
+	// this new comparison, and an approval must send it as accept_report.
+	NewComparison string `protobuf:"bytes,8,opt,name=new_comparison,json=newComparison,proto3" json:"new_comparison,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -945,6 +953,109 @@ func (x *ReleaseReview) GetEarlier() []string {
 	return nil
 }
 
+func (x *ReleaseReview) GetComparedWith() string {
+	if x != nil {
+		return x.ComparedWith
+	}
+	return ""
+}
+
+func (x *ReleaseReview) GetChanges() []*RulesChange {
+	if x != nil {
+		return x.Changes
+	}
+	return nil
+}
+
+func (x *ReleaseReview) GetNewComparison() string {
+	if x != nil {
+		return x.NewComparison
+	}
+	return ""
+}
+
+// RulesChange is one text, prize or payline that differs. Show its fields only as plain text.
+type RulesChange struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Empty for what all languages share.
+	Language string `protobuf:"bytes,1,opt,name=language,proto3" json:"language,omitempty"`
+	// The place in the rules file, such as "sections[0].paragraphs[2]".
+	Path string `protobuf:"bytes,2,opt,name=path,proto3" json:"path,omitempty"`
+	// Empty if the text was added.
+	OldText string `protobuf:"bytes,3,opt,name=old_text,json=oldText,proto3" json:"old_text,omitempty"`
+	// Empty if the text was removed.
+	NewText string `protobuf:"bytes,4,opt,name=new_text,json=newText,proto3" json:"new_text,omitempty"`
+	// The change may go beyond wording. In a revision, it is an open point.
+	Material      bool `protobuf:"varint,5,opt,name=material,proto3" json:"material,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RulesChange) Reset() {
+	*x = RulesChange{}
+	mi := &file_edgereel_v1_studio_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RulesChange) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RulesChange) ProtoMessage() {}
+
+func (x *RulesChange) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_studio_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RulesChange.ProtoReflect.Descriptor instead.
+func (*RulesChange) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *RulesChange) GetLanguage() string {
+	if x != nil {
+		return x.Language
+	}
+	return ""
+}
+
+func (x *RulesChange) GetPath() string {
+	if x != nil {
+		return x.Path
+	}
+	return ""
+}
+
+func (x *RulesChange) GetOldText() string {
+	if x != nil {
+		return x.OldText
+	}
+	return ""
+}
+
+func (x *RulesChange) GetNewText() string {
+	if x != nil {
+		return x.NewText
+	}
+	return ""
+}
+
+func (x *RulesChange) GetMaterial() bool {
+	if x != nil {
+		return x.Material
+	}
+	return false
+}
+
 type ReleaseStep struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
 	State       string                 `protobuf:"bytes,1,opt,name=state,proto3" json:"state,omitempty"`
@@ -965,7 +1076,7 @@ type ReleaseStep struct {
 
 func (x *ReleaseStep) Reset() {
 	*x = ReleaseStep{}
-	mi := &file_edgereel_v1_studio_proto_msgTypes[14]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -977,7 +1088,7 @@ func (x *ReleaseStep) String() string {
 func (*ReleaseStep) ProtoMessage() {}
 
 func (x *ReleaseStep) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_studio_proto_msgTypes[14]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -990,7 +1101,7 @@ func (x *ReleaseStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseStep.ProtoReflect.Descriptor instead.
 func (*ReleaseStep) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{14}
+	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ReleaseStep) GetState() string {
@@ -1096,7 +1207,7 @@ type Release struct {
 
 func (x *Release) Reset() {
 	*x = Release{}
-	mi := &file_edgereel_v1_studio_proto_msgTypes[15]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1108,7 +1219,7 @@ func (x *Release) String() string {
 func (*Release) ProtoMessage() {}
 
 func (x *Release) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_studio_proto_msgTypes[15]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1121,7 +1232,7 @@ func (x *Release) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Release.ProtoReflect.Descriptor instead.
 func (*Release) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{15}
+	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Release) GetGame() string {
@@ -1312,7 +1423,7 @@ type ReleaseRevision struct {
 
 func (x *ReleaseRevision) Reset() {
 	*x = ReleaseRevision{}
-	mi := &file_edgereel_v1_studio_proto_msgTypes[16]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1324,7 +1435,7 @@ func (x *ReleaseRevision) String() string {
 func (*ReleaseRevision) ProtoMessage() {}
 
 func (x *ReleaseRevision) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_studio_proto_msgTypes[16]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1337,7 +1448,7 @@ func (x *ReleaseRevision) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseRevision.ProtoReflect.Descriptor instead.
 func (*ReleaseRevision) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{16}
+	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ReleaseRevision) GetVersion() string {
@@ -1366,7 +1477,7 @@ type RevisionSwitch struct {
 
 func (x *RevisionSwitch) Reset() {
 	*x = RevisionSwitch{}
-	mi := &file_edgereel_v1_studio_proto_msgTypes[17]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1378,7 +1489,7 @@ func (x *RevisionSwitch) String() string {
 func (*RevisionSwitch) ProtoMessage() {}
 
 func (x *RevisionSwitch) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_studio_proto_msgTypes[17]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1391,7 +1502,7 @@ func (x *RevisionSwitch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevisionSwitch.ProtoReflect.Descriptor instead.
 func (*RevisionSwitch) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{17}
+	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *RevisionSwitch) GetVersion() string {
@@ -1426,7 +1537,7 @@ type RtpAlarm struct {
 
 func (x *RtpAlarm) Reset() {
 	*x = RtpAlarm{}
-	mi := &file_edgereel_v1_studio_proto_msgTypes[18]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1438,7 +1549,7 @@ func (x *RtpAlarm) String() string {
 func (*RtpAlarm) ProtoMessage() {}
 
 func (x *RtpAlarm) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_studio_proto_msgTypes[18]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1451,7 +1562,7 @@ func (x *RtpAlarm) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RtpAlarm.ProtoReflect.Descriptor instead.
 func (*RtpAlarm) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{18}
+	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *RtpAlarm) GetMode() string {
@@ -1499,7 +1610,7 @@ type ListReleasesRequest struct {
 
 func (x *ListReleasesRequest) Reset() {
 	*x = ListReleasesRequest{}
-	mi := &file_edgereel_v1_studio_proto_msgTypes[19]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1511,7 +1622,7 @@ func (x *ListReleasesRequest) String() string {
 func (*ListReleasesRequest) ProtoMessage() {}
 
 func (x *ListReleasesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_studio_proto_msgTypes[19]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1524,7 +1635,7 @@ func (x *ListReleasesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListReleasesRequest.ProtoReflect.Descriptor instead.
 func (*ListReleasesRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{19}
+	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ListReleasesRequest) GetGame() string {
@@ -1544,7 +1655,7 @@ type ListReleasesResponse struct {
 
 func (x *ListReleasesResponse) Reset() {
 	*x = ListReleasesResponse{}
-	mi := &file_edgereel_v1_studio_proto_msgTypes[20]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1556,7 +1667,7 @@ func (x *ListReleasesResponse) String() string {
 func (*ListReleasesResponse) ProtoMessage() {}
 
 func (x *ListReleasesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_studio_proto_msgTypes[20]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1569,7 +1680,7 @@ func (x *ListReleasesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListReleasesResponse.ProtoReflect.Descriptor instead.
 func (*ListReleasesResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{20}
+	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ListReleasesResponse) GetReleases() []*Release {
@@ -1596,7 +1707,7 @@ type GetReleaseRequest struct {
 
 func (x *GetReleaseRequest) Reset() {
 	*x = GetReleaseRequest{}
-	mi := &file_edgereel_v1_studio_proto_msgTypes[21]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1608,7 +1719,7 @@ func (x *GetReleaseRequest) String() string {
 func (*GetReleaseRequest) ProtoMessage() {}
 
 func (x *GetReleaseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_studio_proto_msgTypes[21]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1621,7 +1732,7 @@ func (x *GetReleaseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetReleaseRequest.ProtoReflect.Descriptor instead.
 func (*GetReleaseRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{21}
+	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *GetReleaseRequest) GetGame() string {
@@ -1651,7 +1762,7 @@ type GetReleaseResponse struct {
 
 func (x *GetReleaseResponse) Reset() {
 	*x = GetReleaseResponse{}
-	mi := &file_edgereel_v1_studio_proto_msgTypes[22]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1663,7 +1774,7 @@ func (x *GetReleaseResponse) String() string {
 func (*GetReleaseResponse) ProtoMessage() {}
 
 func (x *GetReleaseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_studio_proto_msgTypes[22]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1676,7 +1787,7 @@ func (x *GetReleaseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetReleaseResponse.ProtoReflect.Descriptor instead.
 func (*GetReleaseResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{22}
+	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *GetReleaseResponse) GetRelease() *Release {
@@ -1718,7 +1829,7 @@ type ShardRelease struct {
 
 func (x *ShardRelease) Reset() {
 	*x = ShardRelease{}
-	mi := &file_edgereel_v1_studio_proto_msgTypes[23]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1730,7 +1841,7 @@ func (x *ShardRelease) String() string {
 func (*ShardRelease) ProtoMessage() {}
 
 func (x *ShardRelease) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_studio_proto_msgTypes[23]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1743,7 +1854,7 @@ func (x *ShardRelease) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShardRelease.ProtoReflect.Descriptor instead.
 func (*ShardRelease) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{23}
+	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ShardRelease) GetShard() uint32 {
@@ -1816,7 +1927,7 @@ type ModeTally struct {
 
 func (x *ModeTally) Reset() {
 	*x = ModeTally{}
-	mi := &file_edgereel_v1_studio_proto_msgTypes[24]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1828,7 +1939,7 @@ func (x *ModeTally) String() string {
 func (*ModeTally) ProtoMessage() {}
 
 func (x *ModeTally) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_studio_proto_msgTypes[24]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1841,7 +1952,7 @@ func (x *ModeTally) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModeTally.ProtoReflect.Descriptor instead.
 func (*ModeTally) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{24}
+	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ModeTally) GetVersion() string {
@@ -1889,7 +2000,7 @@ type GetBlobRequest struct {
 
 func (x *GetBlobRequest) Reset() {
 	*x = GetBlobRequest{}
-	mi := &file_edgereel_v1_studio_proto_msgTypes[25]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1901,7 +2012,7 @@ func (x *GetBlobRequest) String() string {
 func (*GetBlobRequest) ProtoMessage() {}
 
 func (x *GetBlobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_studio_proto_msgTypes[25]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1914,7 +2025,7 @@ func (x *GetBlobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBlobRequest.ProtoReflect.Descriptor instead.
 func (*GetBlobRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{25}
+	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *GetBlobRequest) GetDigest() string {
@@ -1941,7 +2052,7 @@ type GetBlobResponse struct {
 
 func (x *GetBlobResponse) Reset() {
 	*x = GetBlobResponse{}
-	mi := &file_edgereel_v1_studio_proto_msgTypes[26]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1953,7 +2064,7 @@ func (x *GetBlobResponse) String() string {
 func (*GetBlobResponse) ProtoMessage() {}
 
 func (x *GetBlobResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_studio_proto_msgTypes[26]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1966,7 +2077,7 @@ func (x *GetBlobResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBlobResponse.ProtoReflect.Descriptor instead.
 func (*GetBlobResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{26}
+	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *GetBlobResponse) GetData() []byte {
@@ -1995,7 +2106,7 @@ type MoveReleaseRequest struct {
 	Person      string `protobuf:"bytes,5,opt,name=person,proto3" json:"person,omitempty"`
 	Reason      string `protobuf:"bytes,6,opt,name=reason,proto3" json:"reason,omitempty"`
 	// To approve an unproved release: the digest of the report whose open points the
-	// approver accepts. It requires a reason.
+	// approver accepts, or the review's new_comparison if that is set. It requires a reason.
 	AcceptReport string `protobuf:"bytes,7,opt,name=accept_report,json=acceptReport,proto3" json:"accept_report,omitempty"`
 	// Instead of a move: the mode whose RTP alarm is cleared, which also lifts its
 	// suspension. It requires a reason, and "to" must be empty.
@@ -2006,7 +2117,7 @@ type MoveReleaseRequest struct {
 
 func (x *MoveReleaseRequest) Reset() {
 	*x = MoveReleaseRequest{}
-	mi := &file_edgereel_v1_studio_proto_msgTypes[27]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2018,7 +2129,7 @@ func (x *MoveReleaseRequest) String() string {
 func (*MoveReleaseRequest) ProtoMessage() {}
 
 func (x *MoveReleaseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_studio_proto_msgTypes[27]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2031,7 +2142,7 @@ func (x *MoveReleaseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveReleaseRequest.ProtoReflect.Descriptor instead.
 func (*MoveReleaseRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{27}
+	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *MoveReleaseRequest) GetGame() string {
@@ -2099,7 +2210,7 @@ type MoveReleaseResponse struct {
 
 func (x *MoveReleaseResponse) Reset() {
 	*x = MoveReleaseResponse{}
-	mi := &file_edgereel_v1_studio_proto_msgTypes[28]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2111,7 +2222,7 @@ func (x *MoveReleaseResponse) String() string {
 func (*MoveReleaseResponse) ProtoMessage() {}
 
 func (x *MoveReleaseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_studio_proto_msgTypes[28]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2124,7 +2235,7 @@ func (x *MoveReleaseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveReleaseResponse.ProtoReflect.Descriptor instead.
 func (*MoveReleaseResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{28}
+	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *MoveReleaseResponse) GetRelease() *Release {
@@ -2198,13 +2309,22 @@ const file_edgereel_v1_studio_proto_rawDesc = "" +
 	"\x04done\x18\x03 \x01(\x04R\x04done\x12\x14\n" +
 	"\x05total\x18\x04 \x01(\x04R\x05total\x12!\n" +
 	"\fremaining_ms\x18\x05 \x01(\x03R\vremainingMs\x12%\n" +
-	"\x0eexceeds_budget\x18\x06 \x01(\bR\rexceedsBudget\"\x89\x01\n" +
+	"\x0eexceeds_budget\x18\x06 \x01(\bR\rexceedsBudget\"\x89\x02\n" +
 	"\rReleaseReview\x12\x18\n" +
 	"\asummary\x18\x01 \x01(\tR\asummary\x12\x14\n" +
 	"\x05shown\x18\x02 \x03(\tR\x05shown\x12\x12\n" +
 	"\x04open\x18\x03 \x03(\tR\x04open\x12\x1a\n" +
 	"\bwarnings\x18\x04 \x03(\tR\bwarnings\x12\x18\n" +
-	"\aearlier\x18\x05 \x03(\tR\aearlier\"\xf3\x01\n" +
+	"\aearlier\x18\x05 \x03(\tR\aearlier\x12#\n" +
+	"\rcompared_with\x18\x06 \x01(\tR\fcomparedWith\x122\n" +
+	"\achanges\x18\a \x03(\v2\x18.edgereel.v1.RulesChangeR\achanges\x12%\n" +
+	"\x0enew_comparison\x18\b \x01(\tR\rnewComparison\"\x8f\x01\n" +
+	"\vRulesChange\x12\x1a\n" +
+	"\blanguage\x18\x01 \x01(\tR\blanguage\x12\x12\n" +
+	"\x04path\x18\x02 \x01(\tR\x04path\x12\x19\n" +
+	"\bold_text\x18\x03 \x01(\tR\aoldText\x12\x19\n" +
+	"\bnew_text\x18\x04 \x01(\tR\anewText\x12\x1a\n" +
+	"\bmaterial\x18\x05 \x01(\bR\bmaterial\"\xf3\x01\n" +
 	"\vReleaseStep\x12\x14\n" +
 	"\x05state\x18\x01 \x01(\tR\x05state\x12\x16\n" +
 	"\x06person\x18\x02 \x01(\tR\x06person\x12\x16\n" +
@@ -2322,7 +2442,7 @@ func file_edgereel_v1_studio_proto_rawDescGZIP() []byte {
 	return file_edgereel_v1_studio_proto_rawDescData
 }
 
-var file_edgereel_v1_studio_proto_msgTypes = make([]protoimpl.MessageInfo, 29)
+var file_edgereel_v1_studio_proto_msgTypes = make([]protoimpl.MessageInfo, 30)
 var file_edgereel_v1_studio_proto_goTypes = []any{
 	(*StudioKey)(nil),               // 0: edgereel.v1.StudioKey
 	(*Studio)(nil),                  // 1: edgereel.v1.Studio
@@ -2338,66 +2458,68 @@ var file_edgereel_v1_studio_proto_goTypes = []any{
 	(*PushResponse)(nil),            // 11: edgereel.v1.PushResponse
 	(*CheckProgress)(nil),           // 12: edgereel.v1.CheckProgress
 	(*ReleaseReview)(nil),           // 13: edgereel.v1.ReleaseReview
-	(*ReleaseStep)(nil),             // 14: edgereel.v1.ReleaseStep
-	(*Release)(nil),                 // 15: edgereel.v1.Release
-	(*ReleaseRevision)(nil),         // 16: edgereel.v1.ReleaseRevision
-	(*RevisionSwitch)(nil),          // 17: edgereel.v1.RevisionSwitch
-	(*RtpAlarm)(nil),                // 18: edgereel.v1.RtpAlarm
-	(*ListReleasesRequest)(nil),     // 19: edgereel.v1.ListReleasesRequest
-	(*ListReleasesResponse)(nil),    // 20: edgereel.v1.ListReleasesResponse
-	(*GetReleaseRequest)(nil),       // 21: edgereel.v1.GetReleaseRequest
-	(*GetReleaseResponse)(nil),      // 22: edgereel.v1.GetReleaseResponse
-	(*ShardRelease)(nil),            // 23: edgereel.v1.ShardRelease
-	(*ModeTally)(nil),               // 24: edgereel.v1.ModeTally
-	(*GetBlobRequest)(nil),          // 25: edgereel.v1.GetBlobRequest
-	(*GetBlobResponse)(nil),         // 26: edgereel.v1.GetBlobResponse
-	(*MoveReleaseRequest)(nil),      // 27: edgereel.v1.MoveReleaseRequest
-	(*MoveReleaseResponse)(nil),     // 28: edgereel.v1.MoveReleaseResponse
-	(*Mode)(nil),                    // 29: edgereel.v1.Mode
+	(*RulesChange)(nil),             // 14: edgereel.v1.RulesChange
+	(*ReleaseStep)(nil),             // 15: edgereel.v1.ReleaseStep
+	(*Release)(nil),                 // 16: edgereel.v1.Release
+	(*ReleaseRevision)(nil),         // 17: edgereel.v1.ReleaseRevision
+	(*RevisionSwitch)(nil),          // 18: edgereel.v1.RevisionSwitch
+	(*RtpAlarm)(nil),                // 19: edgereel.v1.RtpAlarm
+	(*ListReleasesRequest)(nil),     // 20: edgereel.v1.ListReleasesRequest
+	(*ListReleasesResponse)(nil),    // 21: edgereel.v1.ListReleasesResponse
+	(*GetReleaseRequest)(nil),       // 22: edgereel.v1.GetReleaseRequest
+	(*GetReleaseResponse)(nil),      // 23: edgereel.v1.GetReleaseResponse
+	(*ShardRelease)(nil),            // 24: edgereel.v1.ShardRelease
+	(*ModeTally)(nil),               // 25: edgereel.v1.ModeTally
+	(*GetBlobRequest)(nil),          // 26: edgereel.v1.GetBlobRequest
+	(*GetBlobResponse)(nil),         // 27: edgereel.v1.GetBlobResponse
+	(*MoveReleaseRequest)(nil),      // 28: edgereel.v1.MoveReleaseRequest
+	(*MoveReleaseResponse)(nil),     // 29: edgereel.v1.MoveReleaseResponse
+	(*Mode)(nil),                    // 30: edgereel.v1.Mode
 }
 var file_edgereel_v1_studio_proto_depIdxs = []int32{
 	0,  // 0: edgereel.v1.Studio.keys:type_name -> edgereel.v1.StudioKey
 	1,  // 1: edgereel.v1.AddStudioKeyResponse.studio:type_name -> edgereel.v1.Studio
 	1,  // 2: edgereel.v1.RevokeStudioKeyResponse.studio:type_name -> edgereel.v1.Studio
 	1,  // 3: edgereel.v1.ListStudiosResponse.studios:type_name -> edgereel.v1.Studio
-	15, // 4: edgereel.v1.PushResponse.release:type_name -> edgereel.v1.Release
+	16, // 4: edgereel.v1.PushResponse.release:type_name -> edgereel.v1.Release
 	12, // 5: edgereel.v1.PushResponse.check:type_name -> edgereel.v1.CheckProgress
-	29, // 6: edgereel.v1.Release.modes:type_name -> edgereel.v1.Mode
-	14, // 7: edgereel.v1.Release.history:type_name -> edgereel.v1.ReleaseStep
-	12, // 8: edgereel.v1.Release.check:type_name -> edgereel.v1.CheckProgress
-	13, // 9: edgereel.v1.Release.review:type_name -> edgereel.v1.ReleaseReview
-	18, // 10: edgereel.v1.Release.alarms:type_name -> edgereel.v1.RtpAlarm
-	16, // 11: edgereel.v1.Release.revisions:type_name -> edgereel.v1.ReleaseRevision
-	17, // 12: edgereel.v1.Release.switches:type_name -> edgereel.v1.RevisionSwitch
-	14, // 13: edgereel.v1.ReleaseRevision.last_step:type_name -> edgereel.v1.ReleaseStep
-	15, // 14: edgereel.v1.ListReleasesResponse.releases:type_name -> edgereel.v1.Release
-	15, // 15: edgereel.v1.GetReleaseResponse.release:type_name -> edgereel.v1.Release
-	23, // 16: edgereel.v1.GetReleaseResponse.shards:type_name -> edgereel.v1.ShardRelease
-	24, // 17: edgereel.v1.ShardRelease.tallies:type_name -> edgereel.v1.ModeTally
-	15, // 18: edgereel.v1.MoveReleaseResponse.release:type_name -> edgereel.v1.Release
-	2,  // 19: edgereel.v1.StudioService.AddStudioKey:input_type -> edgereel.v1.AddStudioKeyRequest
-	4,  // 20: edgereel.v1.StudioService.RevokeStudioKey:input_type -> edgereel.v1.RevokeStudioKeyRequest
-	6,  // 21: edgereel.v1.StudioService.ListStudios:input_type -> edgereel.v1.ListStudiosRequest
-	8,  // 22: edgereel.v1.StudioService.UploadChunk:input_type -> edgereel.v1.UploadChunkRequest
-	10, // 23: edgereel.v1.StudioService.Push:input_type -> edgereel.v1.PushRequest
-	19, // 24: edgereel.v1.StudioService.ListReleases:input_type -> edgereel.v1.ListReleasesRequest
-	21, // 25: edgereel.v1.StudioService.GetRelease:input_type -> edgereel.v1.GetReleaseRequest
-	25, // 26: edgereel.v1.StudioService.GetBlob:input_type -> edgereel.v1.GetBlobRequest
-	27, // 27: edgereel.v1.StudioService.MoveRelease:input_type -> edgereel.v1.MoveReleaseRequest
-	3,  // 28: edgereel.v1.StudioService.AddStudioKey:output_type -> edgereel.v1.AddStudioKeyResponse
-	5,  // 29: edgereel.v1.StudioService.RevokeStudioKey:output_type -> edgereel.v1.RevokeStudioKeyResponse
-	7,  // 30: edgereel.v1.StudioService.ListStudios:output_type -> edgereel.v1.ListStudiosResponse
-	9,  // 31: edgereel.v1.StudioService.UploadChunk:output_type -> edgereel.v1.UploadChunkResponse
-	11, // 32: edgereel.v1.StudioService.Push:output_type -> edgereel.v1.PushResponse
-	20, // 33: edgereel.v1.StudioService.ListReleases:output_type -> edgereel.v1.ListReleasesResponse
-	22, // 34: edgereel.v1.StudioService.GetRelease:output_type -> edgereel.v1.GetReleaseResponse
-	26, // 35: edgereel.v1.StudioService.GetBlob:output_type -> edgereel.v1.GetBlobResponse
-	28, // 36: edgereel.v1.StudioService.MoveRelease:output_type -> edgereel.v1.MoveReleaseResponse
-	28, // [28:37] is the sub-list for method output_type
-	19, // [19:28] is the sub-list for method input_type
-	19, // [19:19] is the sub-list for extension type_name
-	19, // [19:19] is the sub-list for extension extendee
-	0,  // [0:19] is the sub-list for field type_name
+	14, // 6: edgereel.v1.ReleaseReview.changes:type_name -> edgereel.v1.RulesChange
+	30, // 7: edgereel.v1.Release.modes:type_name -> edgereel.v1.Mode
+	15, // 8: edgereel.v1.Release.history:type_name -> edgereel.v1.ReleaseStep
+	12, // 9: edgereel.v1.Release.check:type_name -> edgereel.v1.CheckProgress
+	13, // 10: edgereel.v1.Release.review:type_name -> edgereel.v1.ReleaseReview
+	19, // 11: edgereel.v1.Release.alarms:type_name -> edgereel.v1.RtpAlarm
+	17, // 12: edgereel.v1.Release.revisions:type_name -> edgereel.v1.ReleaseRevision
+	18, // 13: edgereel.v1.Release.switches:type_name -> edgereel.v1.RevisionSwitch
+	15, // 14: edgereel.v1.ReleaseRevision.last_step:type_name -> edgereel.v1.ReleaseStep
+	16, // 15: edgereel.v1.ListReleasesResponse.releases:type_name -> edgereel.v1.Release
+	16, // 16: edgereel.v1.GetReleaseResponse.release:type_name -> edgereel.v1.Release
+	24, // 17: edgereel.v1.GetReleaseResponse.shards:type_name -> edgereel.v1.ShardRelease
+	25, // 18: edgereel.v1.ShardRelease.tallies:type_name -> edgereel.v1.ModeTally
+	16, // 19: edgereel.v1.MoveReleaseResponse.release:type_name -> edgereel.v1.Release
+	2,  // 20: edgereel.v1.StudioService.AddStudioKey:input_type -> edgereel.v1.AddStudioKeyRequest
+	4,  // 21: edgereel.v1.StudioService.RevokeStudioKey:input_type -> edgereel.v1.RevokeStudioKeyRequest
+	6,  // 22: edgereel.v1.StudioService.ListStudios:input_type -> edgereel.v1.ListStudiosRequest
+	8,  // 23: edgereel.v1.StudioService.UploadChunk:input_type -> edgereel.v1.UploadChunkRequest
+	10, // 24: edgereel.v1.StudioService.Push:input_type -> edgereel.v1.PushRequest
+	20, // 25: edgereel.v1.StudioService.ListReleases:input_type -> edgereel.v1.ListReleasesRequest
+	22, // 26: edgereel.v1.StudioService.GetRelease:input_type -> edgereel.v1.GetReleaseRequest
+	26, // 27: edgereel.v1.StudioService.GetBlob:input_type -> edgereel.v1.GetBlobRequest
+	28, // 28: edgereel.v1.StudioService.MoveRelease:input_type -> edgereel.v1.MoveReleaseRequest
+	3,  // 29: edgereel.v1.StudioService.AddStudioKey:output_type -> edgereel.v1.AddStudioKeyResponse
+	5,  // 30: edgereel.v1.StudioService.RevokeStudioKey:output_type -> edgereel.v1.RevokeStudioKeyResponse
+	7,  // 31: edgereel.v1.StudioService.ListStudios:output_type -> edgereel.v1.ListStudiosResponse
+	9,  // 32: edgereel.v1.StudioService.UploadChunk:output_type -> edgereel.v1.UploadChunkResponse
+	11, // 33: edgereel.v1.StudioService.Push:output_type -> edgereel.v1.PushResponse
+	21, // 34: edgereel.v1.StudioService.ListReleases:output_type -> edgereel.v1.ListReleasesResponse
+	23, // 35: edgereel.v1.StudioService.GetRelease:output_type -> edgereel.v1.GetReleaseResponse
+	27, // 36: edgereel.v1.StudioService.GetBlob:output_type -> edgereel.v1.GetBlobResponse
+	29, // 37: edgereel.v1.StudioService.MoveRelease:output_type -> edgereel.v1.MoveReleaseResponse
+	29, // [29:38] is the sub-list for method output_type
+	20, // [20:29] is the sub-list for method input_type
+	20, // [20:20] is the sub-list for extension type_name
+	20, // [20:20] is the sub-list for extension extendee
+	0,  // [0:20] is the sub-list for field type_name
 }
 
 func init() { file_edgereel_v1_studio_proto_init() }
@@ -2412,7 +2534,7 @@ func file_edgereel_v1_studio_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edgereel_v1_studio_proto_rawDesc), len(file_edgereel_v1_studio_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   29,
+			NumMessages:   30,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -139,3 +139,23 @@ func TestLong_PagesReview(t *testing.T) {
 	c.studio("approve", reviewedRelease, "--person", "ben", "--accept", r.Report[:12], "--reason", reviewReason)
 	c.checkAccepted()
 }
+
+// TestLong_PagesRevision gives an outdated revision its new review in the console.
+func TestLong_PagesRevision(t *testing.T) {
+	tier.Long(t)
+	run := pageTests(t)
+	c := startCluster(t, t.TempDir())
+	original, rules := string(readFile(t, "../../../games/comet-spins/rules.json")), filepath.Join(t.TempDir(), "rules.json")
+	push := func(oldAndNew ...string) {
+		write(t, rules, []byte(strings.NewReplacer(oldAndNew...).Replace(original)))
+		c.run("studio", "push", releaseFile(t, newVersion, ".wasm"), "--par", releaseFile(t, newVersion, ".json"), "--rules", rules, "--person", "ann", "--rounds", checkRounds)
+	}
+	const first = releasedGame + "@" + newVersion + "+r1"
+	push()
+	push(`"100"`, `"900"`)
+	c.studio("approve", first, "--accept", c.show(newVersion).Report, "--person", "ben", "--reason", "by mistake")
+	c.studio("promote", first, "--person", "ben")
+	push(`"100"`, `"900"`, "is wild", "is <b>wild</b>")
+	c.studio("rollback", first, "--person", "ben")
+	run(c.dev, "revision.test.js", "EDGEREEL_TRUSTED_KEYS="+c.trustedKeys(t, "browser"))
+}

@@ -7,6 +7,7 @@ import { actedBy } from "./actor";
 import { Alarms } from "./alarms";
 import { type Api, Refusal } from "./api";
 import { linkTo } from "./route";
+import { RulesChanges } from "./rules-changes";
 import type { Release } from "./schema";
 
 export function ReleaseState({ release: { state, check, canaryShareX10000 } }: { release: Release }) {
@@ -35,7 +36,7 @@ function Sentences({ title, list }: { title: string; list: string[] }) {
   );
 }
 
-function Acceptance({ api, release: { game, version, report } }: { api: Api; release: Release }) {
+function Acceptance({ api, release: { game, version }, digest }: { api: Api; release: Release; digest: string }) {
   const [busy, setBusy] = useState(false);
   const [error, setError] = useState("");
   const submit = (event: SubmitEvent) => {
@@ -45,7 +46,7 @@ function Acceptance({ api, release: { game, version, report } }: { api: Api; rel
     setBusy(true);
     setError("");
     api
-      .any("StudioService/MoveRelease", { game, version, to: "approved", acceptReport: report, person, reason })
+      .any("StudioService/MoveRelease", { game, version, to: "approved", acceptReport: digest, person, reason })
       .catch((cause) => {
         setBusy(false);
         setError(
@@ -121,12 +122,17 @@ export function ReleaseView({ api, game, version }: { api: Api; game: string; ve
   );
   const release = value?.release;
   const review = release?.review;
+  const outdated = Boolean(review?.newComparison) && ["checked", "approved"].includes(release?.state ?? "");
+  const digest = review?.newComparison || (release?.report ?? "");
   return (
     <>
       <h1>
         {game} {version}
       </h1>
-      <p>{release ? <ReleaseState release={release} /> : (error ?? "…")}</p>
+      <p>
+        {release ? <ReleaseState release={release} /> : (error ?? "…")}
+        {outdated && ", but needs a new review"}
+      </p>
       {release?.revises && (
         <p>
           This revises the front end and rules of{" "}
@@ -141,17 +147,18 @@ export function ReleaseView({ api, game, version }: { api: Api; game: string; ve
             Report <code title={release.report}>{release.report.slice(0, 12)}</code>: {review.summary}
           </p>
           <Sentences title="What was shown" list={review.shown} />
+          <RulesChanges review={review} />
           <Sentences title="What is open" list={review.open} />
           <Sentences title="Warnings" list={review.warnings} />
           <Sentences title="Other pushes that did not pass" list={review.earlier} />
         </>
       )}
-      {review && release.state === "needs_review" && (
+      {review && (release.state === "needs_review" || outdated) && (
         <>
           <h2>Approval</h2>
           {api.roles.includes("admin") ? (
-            // A new report clears the form, so that a reason is never sent for a report that was not read.
-            <Acceptance key={version + release.report} api={api} release={release} />
+            // A new report or comparison clears the form, so that a reason is never sent for one that was not read.
+            <Acceptance key={version + digest} api={api} release={release} digest={digest} />
           ) : (
             <p class="quiet">Accepting the open points needs a token with the role admin.</p>
           )}

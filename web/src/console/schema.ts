@@ -201,7 +201,8 @@ export interface ListStudiosResponse { studios: Studio[] }
 export interface ListReleasesRequest { game: string }
 export interface ReleaseStep { state: string; person: string; reason: string; atMs: string; shareX10000: number; actor: string; personVerified: boolean; acceptedReport: string }
 export interface CheckProgress { node: string; stage: string; done: string; total: string; remainingMs: string; exceedsBudget: boolean }
-export interface ReleaseReview { summary: string; shown: string[]; open: string[]; warnings: string[]; earlier: string[] }
+export interface RulesChange { language: string; path: string; oldText: string; newText: string; material: boolean }
+export interface ReleaseReview { summary: string; shown: string[]; open: string[]; warnings: string[]; earlier: string[]; comparedWith: string; changes: RulesChange[]; newComparison: string }
 export interface RtpAlarm { mode: string; kind: string; reason: string; atMs: string; suspended: boolean }
 export interface ReleaseRevision { version: string; lastStep: ReleaseStep }
 export interface RevisionSwitch { version: string; atMs: string }

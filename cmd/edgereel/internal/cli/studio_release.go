@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -51,6 +52,8 @@ type moveFlags struct {
 
 	// prepare, if set, completes the request before it is sent.
 	prepare func(*client.Studio, *edgereelv1.MoveReleaseRequest) error
+	// reviewed is the review on which an approval is based. prepare sets it.
+	reviewed *releaseReview
 }
 
 // waitFlags let a command wait until every shard has applied a release's new state.
@@ -178,6 +181,7 @@ func (m *moveFlags) move(ctx context.Context, std *streams, to string, share Sha
 		}
 	}
 	r := newReleaseReport(moved, shards)
+	r.Review = cmp.Or(m.reviewed, r.Review)
 	if m.JSON {
 		return printJSON(std.out, r)
 	}

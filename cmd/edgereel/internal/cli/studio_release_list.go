@@ -59,7 +59,7 @@ type releaseReport struct {
 	Pinned   bool           `json:"pinned,omitempty"`   // true if it was replaced, but a catalogue keeps it in play
 	Unproved bool           `json:"unproved,omitempty"` // true if the check left open points, so that an approval needs --accept
 	Check    *checkProgress `json:"check,omitempty"`    // only while a draft is being checked
-	Review   *releaseReview `json:"review,omitempty"`   // for a revision, in studio push, and in studio show unless the release is in play
+	Review   *releaseReview `json:"review,omitempty"`   // for a revision, in studio push, and in studio show and approve unless the release is in play
 	Alarms   []alarmReport  `json:"alarms,omitempty"`   // the RTP alarms that have not been cleared
 
 	Revises   string           `json:"revises,omitempty"`    // only for a revision: the version of its release
@@ -299,7 +299,7 @@ func (r *releaseReport) print(out io.Writer) error {
 	}
 	r.printAlarms(table)
 	r.Review.printTo(table, "%s\t%s\n")
-	if r.State == "needs_review" {
+	if r.awaitsAcceptance() {
 		fmt.Fprintf(table, "next\t%s\n", r.acceptCommand())
 	}
 	fmt.Fprintln(table, "\nWHEN\tSTATE\tBY\tWHY")

@@ -10,6 +10,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/studio"
+	"github.com/edgereel/edgereel/internal/util/termtext"
 	"github.com/edgereel/edgereel/internal/util/wait"
 )
 
@@ -33,6 +34,19 @@ type releaseReview struct {
 	Open     []string `json:"open"`    // what could not be proved
 	Warnings []string `json:"warnings"`
 	Earlier  []string `json:"earlier"` // the game's other pushes that did not pass
+
+	ComparedWith  string        `json:"compared_with,omitempty"`  // the version whose rules the changes start from
+	Changes       []rulesChange `json:"changes,omitempty"`        // the changes to the rules; an open point or a warning says if there are more
+	NewComparison string        `json:"new_comparison,omitempty"` // only for an outdated revision: the digest that --accept needs instead of the report's
+}
+
+// rulesChange is one text, prize or payline that differs.
+type rulesChange struct {
+	Language string `json:"language"` // empty for what all languages share
+	Path     string `json:"path"`     // the place in the rules file
+	OldText  string `json:"old_text"` // empty if it was added
+	NewText  string `json:"new_text"` // empty if it was removed
+	Material bool   `json:"material"` // true if it may go beyond wording, which is an open point in a revision
 }
 
 func (r *releaseReport) addCheck(m *edgereelv1.Release) {
@@ -41,7 +55,13 @@ func (r *releaseReport) addCheck(m *edgereelv1.Release) {
 		r.Check = &checkProgress{c.GetNode(), c.GetStage(), c.GetDone(), c.GetTotal(), c.GetRemainingMs(), c.GetExceedsBudget()}
 	}
 	if v := m.GetReview(); v != nil {
-		r.Review = &releaseReview{v.GetSummary(), notNil(v.GetShown()), notNil(v.GetOpen()), notNil(v.GetWarnings()), notNil(v.GetEarlier())}
+		r.Review = &releaseReview{
+			Summary: v.GetSummary(), Shown: notNil(v.GetShown()), Open: notNil(v.GetOpen()), Warnings: notNil(v.GetWarnings()), Earlier: notNil(v.GetEarlier()),
+			ComparedWith: v.GetComparedWith(), NewComparison: v.GetNewComparison(),
+		}
+		for _, c := range v.GetChanges() {
+			r.Review.Changes = append(r.Review.Changes, rulesChange{c.GetLanguage(), c.GetPath(), c.GetOldText(), c.GetNewText(), c.GetMaterial()})
+		}
 	}
 }
 
@@ -61,13 +81,59 @@ func (v *releaseReview) printTo(out io.Writer, format string) {
 	}
 	lines("checks", v.Summary)
 	lines("shown", v.Shown...)
+	v.printChanges(out, format)
 	lines("warning", v.Warnings...)
 	lines("open", v.Open...)
 	lines("earlier", v.Earlier...)
 }
 
+// printChanges puts each old wording directly above the new one.
+func (v *releaseReview) printChanges(out io.Writer, format string) {
+	line := func(label, text string) {
+		if text != "" {
+			fmt.Fprintf(out, format, label, termtext.Line(text))
+		}
+	}
+	if len(v.Changes) > 0 {
+		line("rules", "compared with those of "+v.ComparedWith)
+	}
+	for _, c := range v.Changes {
+		label, place := "changed", c.Path
+		if c.OldText == "" {
+			label = "added"
+		} else if c.NewText == "" {
+			label = "removed"
+		}
+		if c.Language != "" {
+			place += " in " + c.Language
+		}
+		if c.Material {
+			place += " (material)"
+		}
+		line(label, place)
+		line("  old", c.OldText)
+		line("  new", c.NewText)
+	}
+}
+
+// outdated reports whether r is a revision whose approval must accept a new comparison.
+func (r *releaseReport) outdated() bool { return r.Review != nil && r.Review.NewComparison != "" }
+
+// toAccept returns the digest that --accept must name.
+func (r *releaseReport) toAccept() string {
+	if r.outdated() {
+		return r.Review.NewComparison
+	}
+	return r.Report
+}
+
+// awaitsAcceptance reports whether the next step towards play is an approval with --accept.
+func (r *releaseReport) awaitsAcceptance() bool {
+	return r.State == "needs_review" || r.outdated() && (r.State == "checked" || r.State == "approved")
+}
+
 func (r *releaseReport) acceptCommand() string {
-	return fmt.Sprintf("edgereel studio approve %s@%s --accept %.*s --reason TEXT", r.Game, r.Version, reportDigits, r.Report)
+	return fmt.Sprintf("edgereel studio approve %s@%s --accept %.*s --reason TEXT", r.Game, r.Version, reportDigits, r.toAccept())
 }
 
 type studioApprove struct {
@@ -83,6 +149,10 @@ func (*studioApprove) Help() string {
 If the release needs review, the command lists what is open and approves nothing.
 Run it again with --accept and a reason, which stays in the release's history and
 in the audit log. A rejected release cannot be approved.
+
+The command also lists the old and the new wording of every change to the rules. If a
+revision was compared with files that are no longer in force, it is compared again and
+needs --accept with the digest of that comparison, even if it was already approved.
 
 With --clear-alarm, it approves further play of a mode that has an RTP alarm, and
 leaves the release's state as it is. See docs/operate/monitoring.md.
@@ -110,17 +180,21 @@ func (m *studioApprove) Run(ctx context.Context, std *streams) error {
 			return err
 		}
 		r := newReleaseReport(found.GetRelease(), nil)
-		if !m.JSON {
+		if m.reviewed = r.Review; !m.JSON {
 			r.Review.printTo(std.err, "%-8s%s\n")
 		}
 		switch {
-		case m.Accept == "" && r.State == "needs_review" && !m.JSON:
+		case m.Accept == "" && (r.awaitsAcceptance() || r.outdated()) && !m.JSON:
 			fmt.Fprintf(std.err, "next    %s\n", r.acceptCommand()) // the cluster refuses this request
 		case m.Accept == "":
-		case !strings.HasPrefix(r.Report, strings.ToLower(m.Accept)):
-			return fmt.Errorf("%s is not its current report: review it again with edgereel studio show %s", m.Accept, m.Name)
+		case !strings.HasPrefix(r.toAccept(), strings.ToLower(m.Accept)):
+			subject := "report"
+			if r.outdated() {
+				subject = "comparison"
+			}
+			return fmt.Errorf("%s is not its current %s: review it again with edgereel studio show %s", m.Accept, subject, m.Name)
 		default:
-			request.AcceptReport = r.Report
+			request.AcceptReport = r.toAccept()
 		}
 		return nil
 	}

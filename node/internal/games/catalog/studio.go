@@ -194,17 +194,19 @@ func (s *StudioService) GetRelease(ctx context.Context, req *edgereelv1.GetRelea
 	if r == nil || !visibleStudios(ctx, state)(r.Studio) {
 		return nil, unknownRelease(req.GetGame(), req.GetVersion())
 	}
+	m, sheets := releaseMessage(state, r), review.Sheets{Blobs: s.Blobs, Fetch: s.Releases.Ensure, Log: s.Log}
 	if r.Revises() != "" {
-		return &edgereelv1.GetReleaseResponse{Release: releaseMessage(state, r)}, nil
+		sheets.AddChanges(ctx, state, r, m.GetReview())
+		return &edgereelv1.GetReleaseResponse{Release: m}, nil
 	}
 	shards, silent := releasesIn(s.Tallies.Tallies(ctx, req.GetGame()), req.GetGame(), s.Tallies.Roster.Shards())
-	m := releaseMessage(state, r)
 	m.Check = s.Progress(r)
 	// Releases in play are polled often and need no approval, so their reports are not parsed.
 	if !r.InPlay() {
 		if report := s.Report(ctx, r); report != nil {
 			m.Review = review.Of(state.Game(r.Game), r, report)
 			s.addJackpots(ctx, state, r, m.GetReview())
+			sheets.AddChanges(ctx, state, r, m.GetReview())
 		}
 	}
 	return &edgereelv1.GetReleaseResponse{Release: m, Shards: shards, SilentShards: silent}, nil
