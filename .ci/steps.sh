@@ -36,6 +36,7 @@ install_toolchains() {
 	run_installer deploy/prometheus/install.sh
 	run_installer deploy/vault/install.sh
 	run_installer internal/testkit/servers/install.sh
+	run_installer internal/testkit/binaries/install.sh
 	run_installer deploy/helm/install.sh
 	run_installer deploy/image/install.sh
 }

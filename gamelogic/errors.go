@@ -36,6 +36,10 @@ var (
 	ErrBadDraws = errors.New("gamelogic: bad draws")
 )
 
+// ErrSelfTest means that this process computed wrong outcomes for known steps, because of a
+// fault in the engine or the machine. It says nothing about any game or round.
+var ErrSelfTest = errors.New("gamelogic: this machine fails the self-test of the game engine")
+
 // TrapKind classifies a module's fault. The values must not change, because they are
 // used as metric labels and stored in incident records.
 type TrapKind string

@@ -25,3 +25,6 @@ func (s *Simulator) Restored() bool {
 
 // Idle is how many instances wait for a step.
 func (m *Module) Idle() int { return len(m.idle) }
+
+// SelfTest plays the known steps again.
+var SelfTest = selfTest

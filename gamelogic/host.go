@@ -67,6 +67,8 @@ type Host struct {
 	loading chan struct{}              // semaphore that serializes Load and Unload
 	closing chan struct{}              // closed when Close begins
 
+	interprets bool
+
 	mu       sync.Mutex // guards what follows; held for map reads and writes only
 	allow    map[[32]byte]bool
 	modules  map[[32]byte]*Module
@@ -76,7 +78,32 @@ type Host struct {
 }
 
 // NewHost creates a Host with its own WebAssembly runtime. The caller must close it.
+//
+// The first call for each engine plays a few known steps, which takes milliseconds. If they
+// come out wrong, every call for that engine returns an error that wraps ErrSelfTest.
 func NewHost(ctx context.Context, cfg HostConfig) (*Host, error) {
+	test := selfTestCompiler
+	if cfg.Interpreter {
+		test = selfTestInterpreter
+	}
+	interprets, err := test()
+	if err != nil {
+		return nil, err
+	}
+	h, err := newHost(ctx, cfg)
+	if err != nil {
+		return nil, err
+	}
+	h.interprets = interprets
+	return h, nil
+}
+
+// Interprets reports whether the host runs modules in the interpreter. It does so even without
+// HostConfig.Interpreter if the process may not map executable memory, or if the compiler does
+// not support the CPU.
+func (h *Host) Interprets() bool { return h.interprets }
+
+func newHost(ctx context.Context, cfg HostConfig) (*Host, error) {
 	if cfg.MaxPerModule < 0 {
 		return nil, fmt.Errorf("gamelogic: MaxPerModule %d is negative", cfg.MaxPerModule)
 	}

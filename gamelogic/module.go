@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"runtime"
 	"sync/atomic"
 
 	"github.com/tetratelabs/wazero"
@@ -12,6 +13,10 @@ import (
 	"github.com/edgereel/edgereel/gamelogic/meter"
 	"github.com/edgereel/edgereel/internal/util/wasmdebug"
 )
+
+// architecture selects the faults of the engine that modules must avoid. It is a variable so that
+// a test can bring them back with the linker's -X flag.
+var architecture = runtime.GOARCH
 
 // Module is one loaded game: compiled code, its manifest and its instances.
 type Module struct {
@@ -85,8 +90,9 @@ func newModule(ctx context.Context, h *Host, digest [32]byte, wasm []byte, versi
 	if m.engine, err = h.engine(ctx, m.profile); err != nil {
 		return nil, err
 	}
-	// The cache holds code without write tracking, so that all releases can share it.
-	tracked, err := dirty.Instrument(code, uint32(m.profile.limits().MemoryPages))
+	// The cache holds code without these changes, so that all releases can share it. The engine
+	// finds its native code by the hash of the changed code, so it cannot reuse a faulty version.
+	tracked, err := dirty.Instrument(code, uint32(m.profile.limits().MemoryPages), architecture == "arm64")
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrRefusedModule, err)
 	}

@@ -1,10 +1,18 @@
 package dirty
 
-import "fmt"
+import (
+	"fmt"
+	"slices"
+)
 
 // value describes the low 32 bits of an operand or local, as an unknown number plus a
 // constant, modulo 2³². Values with the same base share the unknown number.
-type value struct{ base, offset uint32 }
+type value struct {
+	base, offset uint32
+	// These are false only if the compiler cannot take the value for the constant 0, or for the
+	// result of an "and" in the same basic block. See miscompiled.go.
+	mayBeZero, mayBeAnd bool
+}
 
 // Bases with a special meaning.
 const (
@@ -12,7 +20,7 @@ const (
 	constant        // the unknown number is zero
 )
 
-func (v value) plus(n uint32) value { return value{v.base, v.offset + n} }
+func (v value) plus(n uint32) value { return value{base: v.base, offset: v.offset + n} }
 
 // addresses follows values through code that has a single entry point, to find the
 // stores that an earlier mark already covers. Most stores are of that kind, because
@@ -22,6 +30,8 @@ type addresses struct {
 	locals   []value
 	stack    []value // top of the operand stack; anything below it is unknown
 	marks    []value // addresses that are marked on every path to this instruction
+	// buriedAnd is set if a value below stack may be the result of an "and".
+	buriedAnd bool
 }
 
 // recentMarks limits the search for a covering mark, which keeps rewriting linear.
@@ -46,6 +56,7 @@ func (a *addresses) needsMark(at value, n uint32) bool {
 func (a *addresses) forget() {
 	clear(a.locals)
 	a.lastBase, a.stack, a.marks = constant, a.stack[:0], a.marks[:0]
+	a.buriedAnd = false
 }
 
 func (a *addresses) unknown() value {
@@ -53,11 +64,20 @@ func (a *addresses) unknown() value {
 	return value{base: a.lastBase}
 }
 
+// earlier returns a value from code that was not followed. The compiler may know it to be constant.
+func (a *addresses) earlier() value {
+	v := a.unknown()
+	v.mayBeZero = true
+	return v
+}
+
 func (a *addresses) push(v value) { a.stack = append(a.stack, v) }
 
 func (a *addresses) pop() value {
 	if len(a.stack) == 0 {
-		return a.unknown()
+		v := a.earlier()
+		v.mayBeAnd = a.buriedAnd
+		return v
 	}
 	v := a.stack[len(a.stack)-1]
 	a.stack = a.stack[:len(a.stack)-1]
@@ -80,7 +100,11 @@ func (a *addresses) instruction(op byte, r *reader) {
 		a.forget()
 	case opElse, opEnd:
 		a.forget()
-	case opBlock, opIf, opBr, opBrIf, opCall:
+	case opBlock: // it may take parameters, and does not begin a basic block
+		r.unsigned()
+		a.buriedAnd = a.buriedAnd || slices.ContainsFunc(a.stack, func(v value) bool { return v.mayBeAnd })
+		a.stack = a.stack[:0]
+	case opIf, opBr, opBrIf, opCall:
 		r.unsigned()
 		a.stack = a.stack[:0]
 	case opCallIndirect:
@@ -99,12 +123,13 @@ func (a *addresses) instruction(op byte, r *reader) {
 		a.local(op, &a.locals[r.unsigned()])
 	case opGlobalGet:
 		r.unsigned()
-		a.compute(0)
+		a.push(a.earlier())
 	case opGlobalSet:
 		r.unsigned()
 		a.pop()
 	case opI32Const, opI64Const:
-		a.push(value{constant, r.signed()})
+		n := r.signed()
+		a.push(value{base: constant, offset: n, mayBeZero: n == 0})
 	case opF32Const:
 		r.Bytes(4)
 		a.compute(0)
@@ -113,6 +138,11 @@ func (a *addresses) instruction(op byte, r *reader) {
 		a.compute(0)
 	case opI32Add, opI64Add, opI32Sub:
 		a.sum(op == opI32Sub)
+	case opI32And, opI64And:
+		a.compute(2)
+		a.stack[len(a.stack)-1].mayBeAnd = true
+	case opI32Shl, opI32ShrS, opI32ShrU, opI64Shl, opI64ShrS, opI64ShrU:
+		a.shift()
 	default:
 		if op < opI32Eqz || op > opLastNumeric {
 			r.Fail(fmt.Errorf("unknown opcode %#x", op))
@@ -125,7 +155,7 @@ func (a *addresses) local(op byte, local *value) {
 	if op != opLocalGet {
 		*local = a.pop()
 	} else if local.base == unset {
-		*local = a.unknown()
+		*local = a.earlier()
 	}
 	if op != opLocalSet {
 		a.push(*local)
@@ -141,6 +171,16 @@ func (a *addresses) sum(subtract bool) {
 	default:
 		a.compute(0)
 	}
+}
+
+// shift allows for the compiler, which drops a shift by a constant multiple of the width.
+func (a *addresses) shift() {
+	amount, shifted := a.pop(), a.pop()
+	v := a.unknown()
+	if amount.mayBeZero || amount.base == constant && amount.offset%32 == 0 {
+		v.mayBeZero, v.mayBeAnd = shifted.mayBeZero, shifted.mayBeAnd
+	}
+	a.push(v)
 }
 
 // operands returns the number of operands of a numeric instruction.

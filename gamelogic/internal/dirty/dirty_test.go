@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"math/rand/v2"
+	"runtime"
 	"slices"
 	"testing"
 
@@ -28,7 +29,7 @@ func start(ctx context.Context, t *testing.T, cfg wazero.RuntimeConfig, wasm []b
 
 func startTracked(t *testing.T, cfg wazero.RuntimeConfig, wasm []byte) (api.Module, *Memory) {
 	t.Helper()
-	tracked, err := Instrument(wasm, testLimitPages)
+	tracked, err := Instrument(wasm, testLimitPages, runtime.GOARCH == "arm64")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -148,7 +149,7 @@ func TestInstrument_RejectsUnknownInstructions(t *testing.T) {
 	for name, code := range map[string][]byte{
 		"table.set": {0x26, 0}, "data.drop": {opPrefix, 9, 0}, "table.copy": {opPrefix, 14, 0, 0}, "v128.store": {0xfd, 11, 0, 0}, "atomic store": {0xfe, 0x17, 2, 0},
 	} {
-		if _, err := Instrument(assemble([]byte{0, 1}, code), testLimitPages); err == nil {
+		if _, err := Instrument(assemble([]byte{0, 1}, code), testLimitPages, false); err == nil {
 			t.Errorf("%s was accepted", name)
 		}
 	}

@@ -20,5 +20,6 @@
 // one page less. An access traps exactly if it trapped before.
 //
 // Instrument runs on the output of package meter, so the added code uses no fuel and
-// counts towards no limit.
+// counts towards no limit. For that reason it is also the pass that replaces the
+// instructions which the engine miscompiles (miscompiled.go).
 package dirty

@@ -75,6 +75,15 @@ const (
 	opI32Eqz, opI32LtU, opI32GtS         = 0x45, 0x49, 0x4a
 	opI32Add, opI32Sub, opI32And         = 0x6a, 0x6b, 0x71
 	opI32ShrU, opI64Add                  = 0x76, 0x7c
+	opI32Eq, opI64Eq                     = 0x46, 0x51
+	opI32Mul, opI32RemS, opI32RemU       = 0x6c, 0x6f, 0x70
+	opI32LtS, opI32GeU                   = 0x48, 0x4f
+	opI64LtS, opI64GeU                   = 0x53, 0x5a
+	opI32Popcnt, opI64And                = 0x69, 0x83
+	opI32Shl, opI32ShrS                  = 0x74, 0x75
+	opI64Shl, opI64ShrS, opI64ShrU       = 0x86, 0x87, 0x88
+	opI64Sub, opI64Mul                   = 0x7d, 0x7e
+	opI64RemS, opI64RemU                 = 0x81, 0x82
 	opWrap, opExtendS, opExtendU         = 0xa7, 0xac, 0xad
 	opLastNumeric, opPrefix              = 0xc4, 0xfc
 

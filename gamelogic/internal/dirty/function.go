@@ -10,6 +10,7 @@ const (
 	localI64
 	localF32
 	localF64
+	localDivisor // only on arm64
 )
 
 // stores has the size of each store instruction from opI32Store on, and the local that
@@ -25,12 +26,16 @@ type function struct {
 	in        reader
 	out       writer
 	known     addresses
+	arm64     bool
 }
 
 // rewrite returns the instrumented body, which is valid until the next call.
 func (f *function) rewrite(body []byte, params uint32) []byte {
 	f.in, f.out, f.scratch = newReader(body), f.out[:0], params
 	added := []byte{3, typeI32, 1, typeI64, 1, typeF32, 1, typeF64}
+	if f.arm64 {
+		added = append(added, 1, typeI64)
+	}
 	groups := f.in.unsigned()
 	f.out.unsigned(groups + uint32(len(added)/2))
 	for range groups {
@@ -68,6 +73,7 @@ func (f *function) instruction() {
 		f.known.compute(1)
 	case op == opPrefix:
 		f.prefixed(f.in.Byte())
+	case f.avoidMiscompilation(op):
 	default:
 		f.known.instruction(op, &f.in)
 		f.out.bytes(start[:len(start)-len(f.in.Rest())]...)

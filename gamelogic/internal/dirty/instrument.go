@@ -12,12 +12,13 @@ const (
 // Instrument returns the module with write tracking added, and its memory limited to
 // limitPages. The module must come from meter.Rewrite, which has validated it, and must
 // define a memory and a function. An unknown instruction is an error, because it might
-// write to memory.
-func Instrument(wasm []byte, limitPages uint32) ([]byte, error) {
+// write to memory. The result avoids what the engine miscompiles on amd64 or, if arm64
+// is set, on arm64.
+func Instrument(wasm []byte, limitPages uint32, arm64 bool) ([]byte, error) {
 	if limitPages > maxPages {
 		return nil, fmt.Errorf("track writes: a memory of %d pages, at most %d", limitPages, maxPages)
 	}
-	m, r, out := &module{limitPages: limitPages}, newReader(wasm), make(writer, 0, 2*len(wasm))
+	m, r, out := &module{limitPages: limitPages, arm64: arm64}, newReader(wasm), make(writer, 0, 2*len(wasm))
 	out.bytes(r.Bytes(headerBytes)...)
 	for r.More() {
 		id, section := r.Byte(), newReader(r.sized())
@@ -39,6 +40,7 @@ type module struct {
 	imports        uint32   // all imports are functions
 	typeParams     []uint32 // number of parameters of each type
 	functionParams []uint32 // number of parameters of each function that the module defines
+	arm64          bool
 }
 
 // section returns a rewritten section. The type, function and code sections each gain
@@ -76,7 +78,7 @@ func (m *module) section(id byte, r *reader) (out writer) {
 		out.unsigned(maximum + TablePages)
 	case sectionCode:
 		out.unsigned(count + 1)
-		f := &function{markRange: m.imports + count}
+		f := &function{markRange: m.imports + count, arm64: m.arm64}
 		for _, params := range m.functionParams {
 			out.sized(f.rewrite(r.sized(), params))
 			if f.in.Err != nil {

@@ -1,0 +1,11 @@
+#!/bin/sh
+# Installs Debian's QEMU, with which the tests run arm64 binaries on amd64.
+set -eu
+
+if ! command -v qemu-aarch64-static >/dev/null; then
+  sudo=
+  [ "$(id -u)" = 0 ] || sudo=sudo
+  $sudo apt-get -qq update
+  $sudo env DEBIAN_FRONTEND=noninteractive apt-get -qq install -y --no-install-recommends qemu-user-static >/dev/null
+fi
+qemu-aarch64-static --version | head -n 1
