@@ -134,8 +134,11 @@ func (e *evaluator) step(ctx context.Context, s *session, seq uint64, round game
 		e.unknownModuleSteps++
 		return
 	}
+	fault := func(detail string) {
+		e.fault(seq, fmt.Sprintf("round %s: %s", wallet.Ref{Wallet: req.Wallet, Number: basis.Round}, detail))
+	}
 	if want := gamelogic.AlgorithmOf(seed); s.Algorithm != uint32(want) {
-		e.fault(seq, fmt.Sprintf("the draws are of algorithm %d, but the seed commits to algorithm %d", s.Algorithm, want))
+		fault(fmt.Sprintf("the draws are of algorithm %d, but the seed commits to algorithm %d", s.Algorithm, want))
 		return
 	}
 	draws, err := gamelogic.NewDraws(seed, gamelogic.DrawContext{
@@ -143,7 +146,7 @@ func (e *evaluator) step(ctx context.Context, s *session, seq uint64, round game
 		Module: basis.Digest, RoundID: basis.Round, StepNonce: basis.Nonce,
 	})
 	if err != nil {
-		e.fault(seq, err.Error())
+		fault(err.Error())
 		return
 	}
 	round.Draws, round.Choice = draws, req.Choice
@@ -157,12 +160,12 @@ func (e *evaluator) step(ctx context.Context, s *session, seq uint64, round game
 	e.done++
 	if req.Person != "" {
 		if detail := gamelogic.Follows(ctx, module, round, offered, req.Action, req.Choice); detail != "" {
-			e.fault(seq, detail)
+			fault(detail)
 			return
 		}
 	}
 	if detail := judge(module.Play(ctx, round)); detail != "" {
-		e.fault(seq, detail)
+		fault(detail)
 	}
 }
 

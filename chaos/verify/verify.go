@@ -174,7 +174,7 @@ type Report struct {
 	Other       int             `json:"other"`
 	Nodes       []string        `json:"nodes"`
 	Unreachable []string        `json:"unreachable"`
-	Problems    []check.Problem `json:"problems"` // the first hundred violations
+	Problems    []check.Problem `json:"problems"` // the first hundred violations, or all of them with --all
 	// Found lists all problems, without the limit that applies to Problems.
 	Found []check.Problem `json:"-"`
 	// Compared are the names of the nodes whose replicas were compared, by shard.

@@ -2,7 +2,9 @@ package verify
 
 import (
 	"errors"
+	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/edgereel/edgereel/api"
@@ -39,6 +41,21 @@ func TestLedger_HonestCluster(t *testing.T) {
 	}
 	if len(r.Shards) != 1 || r.Shards[0].Replicas != 3 || !r.Shards[0].HashEqual || r.Shards[0].ShardSeq != w.copies["us"].shard.Head().Seq {
 		t.Errorf("shards %+v", r.Shards)
+	}
+}
+
+// Both the node and the verifier name the round that was paid wrongly, and the right win.
+func TestLedger_NamesAWronglyPaidRound(t *testing.T) {
+	w := played(t)
+	var want string
+	w.play(func(p *wallet.Play) {
+		want = fmt.Sprintf(": round %s: the win is %d, recorded %d", wallet.Ref{Wallet: p.Wallet, Number: p.Round}, p.WinMinor, p.WinMinor+1)
+		p.WinMinor++
+	})
+	w.closeSession()
+	r, err := w.verify()
+	if err != nil || len(r.Problems) != 2 || !strings.HasSuffix(r.Problems[0].Detail, want) || !strings.HasSuffix(r.Problems[1].Detail, want) {
+		t.Errorf("got %+v, %v; want two problems that end with %q", r, err, want)
 	}
 }
 

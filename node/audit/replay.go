@@ -266,7 +266,12 @@ func (p *Replayer) step(seq uint64, req wallet.PlayRequest, basis wallet.Basis, 
 			s.round = &round{budget: r.budget, mode: r.mode, stake: r.stake, won: total.WonMinor, wonFraction: total.WonFraction, next: play.NextActions, state: play.State}
 		}
 	}
-	return func(ctx context.Context) string { return p.check(ctx, s.epoch, req, ev, recorded) }, nil
+	return func(ctx context.Context) string {
+		if detail := p.check(ctx, s.epoch, req, ev, recorded); detail != "" {
+			return fmt.Sprintf("round %s: %s", wallet.Ref{Wallet: req.Wallet, Number: basis.Round}, detail)
+		}
+		return ""
+	}, nil
 }
 
 // check evaluates a step again and compares everything the module decided.

@@ -36,6 +36,7 @@ type ledgerVerify struct {
 	History   string   `help:"Compare the ledger with the responses that play --history recorded." placeholder:"FILE" type:"existingfile"`
 	Module    []string `help:"Also re-evaluate the steps of this module or table locally. May be repeated." placeholder:"GAME.wasm" type:"existingfile"`
 	Exclusive bool     `help:"Assume that no other client used the history's wallets, and report operations that are not in the history."`
+	All       bool     `help:"List every violation, instead of the first hundred."`
 
 	Checkpoint string `help:"Continue from this file if it exists, and save the new position in it." placeholder:"FILE" type:"path"`
 	Shard      uint32 `help:"Verify only this shard." placeholder:"N"`
@@ -124,6 +125,9 @@ func (l *ledgerVerify) Run(ctx context.Context, std *streams) error {
 	}
 	if err != nil {
 		return err
+	}
+	if l.All {
+		report.Problems = append(report.Problems[:0], report.Found...)
 	}
 	if l.JSON {
 		err = printJSON(std.out, report)
