@@ -16,6 +16,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/consensus/plain"
+	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/games"
 	"github.com/edgereel/edgereel/internal/backup"
 	"github.com/edgereel/edgereel/internal/backup/archive"
@@ -120,6 +121,8 @@ type Node struct {
 	// recovered is the ID of the cluster from which the data was recovered, or empty.
 	recovered string
 	games     catalog.Games
+	// failedSelfTest is set if the compiler computed wrong outcomes at the start.
+	failedSelfTest bool
 	// cores limits how many steps the shards evaluate at once.
 	cores *consensus.Cores
 	// load lets the shards send their entries together.
@@ -206,6 +209,9 @@ func New(ctx context.Context, opts Options) (*Node, error) {
 	if opts.Games == nil {
 		opts.Games = games.All()
 	}
+	if opts.NewHost == nil {
+		opts.NewHost = gamelogic.NewHost
+	}
 	n := &Node{
 		opts: opts, cfg: opts.Config, tel: opts.Telemetry, log: opts.Telemetry.Log, now: opts.Now, clock: clustertime.New(opts.Now),
 		replicas: replica.NewSet(), cores: consensus.NewCores(runtime.GOMAXPROCS(0)), times: leader.NewTimes(),
@@ -233,6 +239,7 @@ func New(ctx context.Context, opts Options) (*Node, error) {
 			return nil, err
 		}
 	}
+	n.drainIfFaulty()
 	n.watchLiveness()
 	n.watchReadiness()
 	n.runUntilClose("health reports", n.health.Run)

@@ -10,6 +10,7 @@ import (
 	"net/netip"
 	"time"
 
+	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/games"
 	"github.com/edgereel/edgereel/internal/casino/previewdraws"
 	"github.com/edgereel/edgereel/internal/util/stamp"
@@ -142,6 +143,9 @@ type Options struct {
 	RenewAfter time.Duration
 	// Games are the built-in games. If nil, the reference games are used.
 	Games []games.Game
+	// NewHost creates the host of the game modules. If nil, [gamelogic.NewHost] does. Tests use
+	// it to inject a faulty engine.
+	NewHost func(context.Context, gamelogic.HostConfig) (*gamelogic.Host, error)
 	// PreviewDraws is set only by `edgereel studio preview --repeat`. Any other node refuses it.
 	PreviewDraws *previewdraws.Dealer
 	// Gate checks pushed modules. If nil, each check runs this binary's gate-child

@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"github.com/edgereel/edgereel/consensus/plain"
-	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/internal/cluster/replica"
 	"github.com/edgereel/edgereel/node/canary"
 	"github.com/edgereel/edgereel/node/config"
@@ -123,7 +122,7 @@ func (n *Node) startGames() error {
 	}
 	n.onClose("blobs", n.blobs.Close)
 	compiled := catalog.OpenCompileCache(filepath.Join(n.cfg.Data, datadir.CompiledDir), n.log)
-	host, err := gamelogic.NewHost(n.ctx, gamelogic.HostConfig{CompileCacheDir: compiled.Dir})
+	host, err := n.newModuleHost(compiled.Dir)
 	if err != nil {
 		return fmt.Errorf("start module host: %w", err)
 	}

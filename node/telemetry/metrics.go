@@ -28,7 +28,7 @@ type Metrics struct {
 	queue, members           *prometheus.GaugeVec
 	differs, still           *prometheus.GaugeVec
 	trust                    prometheus.Gauge
-	modules                  *prometheus.GaugeVec
+	modules, engine          *prometheus.GaugeVec
 	calls                    prometheus.Counter
 	damaged, segments        prometheus.Counter
 	free                     prometheus.Gauge
@@ -113,9 +113,10 @@ func newMetrics(registry prometheus.Registerer, cfg Config) (*Metrics, error) {
 		Namespace: namespace, Name: "clock_seconds", Help: "This node's clock at scrape time, in Unix seconds.",
 	}, m.clockSeconds)
 	m.clockSkew = gauge("clock_skew_seconds", "The largest difference between this host's clock and that of a responding voter of the registry.")
+	m.engine = gauge("engine_fault", "1 if this node's game engine has the fault: self_test if its compiler computed wrong outcomes, or interpreter if it cannot compile games.", "fault")
 	build := gauge("build_info", "Constant 1, labelled with the node's build and identity.", "build", "cluster", "node", "region")
 	all := append(runtimeCollectors(), m.rounds, m.steps, m.incidents, m.stakes, m.wins, m.freeStakes, m.freeWins, m.refusals, m.limited, m.leaderChanges,
-		m.evaluate, m.commit, m.batch, fsync, m.leads, m.sequence, m.voters, m.lag, m.queue, m.members, m.differs, m.still, m.modules, damaged, segments, free, m.journal, m.stateBudget, m.missing, m.lost, trust, clock, m.clockSkew, build,
+		m.evaluate, m.commit, m.batch, fsync, m.leads, m.sequence, m.voters, m.lag, m.queue, m.members, m.differs, m.still, m.modules, m.engine, damaged, segments, free, m.journal, m.stateBudget, m.missing, m.lost, trust, clock, m.clockSkew, build,
 		m.canaryRounds, m.canaryReturn, m.canaryRollbacks, m.liveAlarms, m.keyProviders, m.authorityEnd, m.browserEnd, m.browserLife, m.tokenEnds, m.addressFailures, calls)
 	all = append(all, m.alarms.create()...)
 	all = append(all, m.jackpots.create()...)
@@ -319,6 +320,12 @@ func label(shard uint32) string { return strconv.FormatUint(uint64(shard), 10) }
 func (m *Metrics) Modules(loaded, missing int) {
 	m.modules.WithLabelValues("loaded").Set(float64(loaded))
 	m.modules.WithLabelValues("missing").Set(float64(missing))
+}
+
+// Engine sets the faults that this node found in its game engine.
+func (m *Metrics) Engine(failedSelfTest, interprets bool) {
+	m.engine.WithLabelValues("self_test").Set(oneIf(failedSelfTest))
+	m.engine.WithLabelValues("interpreter").Set(oneIf(interprets))
 }
 
 // ModuleDamaged counts a stored module or document that was found to be corrupt.

@@ -46,6 +46,7 @@ type cluster struct {
 	// These apply to the nodes that start next. With servesTCP, a silent node responds over TCP.
 	servesTCP   bool
 	memoryBytes int64
+	newHost     newHost
 }
 
 func regionOf(name string) string { return name[:2] }
@@ -154,7 +155,7 @@ func (s faultySocket) WriteTo(packet []byte, to net.Addr) (int, error) {
 // start starts a node, which exits after a fatal error as its process would.
 func (c *cluster) start(name string) error {
 	n, err := nodes.Launcher{Options: func(o *node.Options) {
-		o.Games = games.All()[:1]
+		o.Games, o.NewHost = games.All()[:1], c.newHost
 		o.FreeBytes = func(string) (free, size uint64, err error) { return 1 << 36, 1 << 37, nil }
 		if !c.servesTCP {
 			c.must(o.Sockets.PublicTCP.Close())

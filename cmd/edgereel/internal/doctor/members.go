@@ -76,7 +76,7 @@ func (c *cluster) voterCounts() {
 
 func (c *cluster) drained() {
 	for _, n := range c.nodes {
-		if draining, _ := c.view.Draining(n.Name); draining && n.Status != nil {
+		if draining, _ := c.view.Draining(n.Name); draining && n.Status != nil && !n.hasEngineFault("self_test") {
 			c.warn("node "+n.Name, "it is draining: it takes no new players and leads no shard", "restart it to put it back into service")
 		}
 	}

@@ -30,6 +30,13 @@ const (
 	compiledAside = ".aside"
 )
 
+// Releases up to v0.6.0 miscompiled many modules on arm64, and did not begin the checksum file
+// with compiledMark. They ignore that line, and drop it after a rollback.
+const (
+	compiledMark     = "# the code for arm64 is from v0.7.0 or newer\n"
+	compiledForARM64 = "wazero-*-arm64-*"
+)
+
 // OpenCompileCache prepares dir. If that fails, it logs a warning and disables the cache.
 func OpenCompileCache(dir string, log *slog.Logger) CompileCache {
 	c := CompileCache{Dir: dir, log: log}
@@ -70,7 +77,22 @@ func (c CompileCache) prepare() error {
 	if err != nil {
 		return err
 	}
+	if err := c.removeMiscompiled(); err != nil {
+		return err
+	}
 	return c.removeUnverified()
+}
+
+// removeMiscompiled removes the native code that an earlier release compiled for arm64.
+func (c CompileCache) removeMiscompiled() error {
+	if sums, _ := os.ReadFile(filepath.Join(c.Dir, compiledSums)); bytes.HasPrefix(sums, []byte(compiledMark)) {
+		return nil
+	}
+	names, err := fs.Glob(os.DirFS(c.Dir), compiledForARM64)
+	for _, name := range names {
+		err = errors.Join(err, os.RemoveAll(filepath.Join(c.Dir, name)))
+	}
+	return err
 }
 
 // removeUnverified removes files with a wrong or missing checksum. A file without a
@@ -108,6 +130,7 @@ func (c CompileCache) WriteChecksums() error {
 		return nil
 	}
 	var sums bytes.Buffer
+	sums.WriteString(compiledMark)
 	if err := c.each(func(name, sum string) { fmt.Fprintf(&sums, "%s  %s\n", sum, name) }); err != nil {
 		return fmt.Errorf("list compiled modules: %w", err)
 	}
