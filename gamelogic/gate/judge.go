@@ -21,6 +21,7 @@ func (c *checker) judgeAll() {
 		c.deviationClaimed(s)
 		c.claims(s, r)
 		c.playerEdge(s)
+		r.HiddenDraws = s.hiddenDraws()
 		c.budgets(s, r)
 		c.topAward(s, r)
 		r.Distribution = s.distribution(c.sheetMode(s), r.CostMinor, r.StakeMinor)

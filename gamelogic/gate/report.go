@@ -105,6 +105,9 @@ type Mode struct {
 	// FixedStrategies lists the strategies that were simulated because the mode has choices
 	// and is too large to solve. Despite its name, it includes the bounds on all strategies.
 	FixedStrategies *[]Strategy `json:"strategies,omitempty"`
+	// HiddenDraws is "harmless" if the figures also hold for a player who knows the earlier draws
+	// of a round, and otherwise "secret". It is empty without choices, and up to v0.6.0.
+	HiddenDraws string `json:"hidden_draws,omitempty"`
 }
 
 // Strategies returns FixedStrategies, which is a pointer so that Mode stays comparable.
