@@ -44,6 +44,10 @@ func acknowledgedPlay(r *history.Record) bool {
 	return r.Kind == history.KindPlay && r.Effect == history.Applied && !r.RoundOpen
 }
 
+func acknowledgedOpen(r *history.Record) bool {
+	return r.Kind == history.KindPlay && r.Effect == history.Applied && r.RoundOpen
+}
+
 // TestVerdict_FindsPlanted changes one thing in an honest history or journal:
 // the checker for it, and at least it, must report.
 func TestVerdict_FindsPlanted(t *testing.T) {
@@ -62,6 +66,16 @@ func TestVerdict_FindsPlanted(t *testing.T) {
 		}},
 		"another outcome": {Mismatched, func(t *testing.T, w *world, _ *Ledger) {
 			w.records[pick(t, w.records, acknowledgedPlay)].DrawsDigest = strings.Repeat("0", 64)
+		}},
+		"no digest in a closed round": {Mismatched, func(t *testing.T, w *world, _ *Ledger) {
+			w.records[pick(t, w.records, acknowledgedPlay)].DrawsDigest = ""
+		}},
+		"another outcome in an open round": {Mismatched, func(t *testing.T, w *world, _ *Ledger) {
+			w.records[pick(t, w.records, acknowledgedOpen)].DrawsDigest = strings.Repeat("0", 64)
+		}},
+		"another hash without a digest": {Mismatched, func(t *testing.T, w *world, _ *Ledger) {
+			r := &w.records[pick(t, w.records, acknowledgedOpen)]
+			r.DrawsDigest, r.ShardHash = "", strings.Repeat("0", 64)
 		}},
 		"lost after the acknowledgement": {Missing, func(t *testing.T, w *world, l *Ledger) {
 			delete(l.facts, keyOf(&w.records[pick(t, w.records, acknowledgedPlay)]))

@@ -130,11 +130,13 @@ func numbersDiffer(r *history.Record, f *Fact) string {
 func textsDiffer(r *history.Record, f *Fact) string {
 	const differs = "acknowledged with %s %q, the journal says %q"
 	none := f.ModuleDigest.IsZero() // no module ran, so the response has neither digest
+	// The shard hash covers a draws digest that was withheld (PROTOCOL 59).
+	withheld := f.RoundOpen && r.DrawsDigest == ""
 	digests := [...]struct {
 		name, got string
 		want      wallet.Hash
 		none      bool
-	}{{"shard hash", r.ShardHash, f.Hash, false}, {"module digest", r.ModuleDigest, f.ModuleDigest, none}, {"draws digest", r.DrawsDigest, f.DrawsDigest, none}}
+	}{{"shard hash", r.ShardHash, f.Hash, false}, {"module digest", r.ModuleDigest, f.ModuleDigest, none}, {"draws digest", r.DrawsDigest, f.DrawsDigest, none || withheld}}
 	told := digests[:1]
 	if r.Kind == history.KindPlay {
 		told = digests[:]
@@ -199,6 +201,9 @@ func (e *Evidence) SameResults() []Problem {
 func core(r *history.Record) history.Record {
 	c := *r
 	c.CallNS, c.ReturnNS, c.Node, c.Attempts, c.Player, c.Code = 0, 0, "", 0, "", ""
+	if c.RoundOpen { // only one response may have had the digest, which the shard hash covers
+		c.DrawsDigest, c.DrawsWithheld = "", false
+	}
 	return c
 }
 

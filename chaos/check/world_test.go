@@ -78,6 +78,9 @@ func (w *world) record(s *seat, r history.Record, res wallet.Result) {
 		r.Session, r.Step = wallet.Ref{Wallet: s.id, Number: res.Session}.String(), res.Step
 		r.Round = wallet.Ref{Wallet: s.id, Number: res.Round}.String()
 		r.ModuleDigest, r.DrawsDigest, r.Incident = res.Digest.String(), res.DrawsDigest.String(), res.Incident
+		if res.RoundOpen && len(w.records)%2 == 0 { // a retry may then have the digest
+			r.DrawsDigest, r.DrawsWithheld = "", true
+		}
 	}
 	// The client may have heard nothing: every 20th answer is lost.
 	if r.Kind != history.KindOpenWallet && w.rng.IntN(20) == 0 {

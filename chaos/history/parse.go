@@ -165,6 +165,10 @@ func (r *Record) number(name, value string) bool {
 		r.HasBalance = value == "true"
 		return r.HasBalance || value == "false"
 	}
+	if name == "draws_withheld" {
+		r.DrawsWithheld = value == "true"
+		return r.DrawsWithheld || value == "false"
+	}
 	v, ok := whole(value)
 	if !ok {
 		return false

@@ -148,6 +148,7 @@ func response(r *history.Record, call client.Call) bool {
 		}
 		r.PrizeMinor = a.GetJackpot().GetPrizeMinor()
 		r.ModuleDigest, r.DrawsDigest, r.Incident = a.GetModuleDigest(), a.GetDrawsDigest(), a.GetIncident()
+		r.DrawsWithheld = r.RoundOpen && r.ModuleDigest != "" && r.DrawsDigest == ""
 		place(r, a.GetPosition())
 	case *edgereelv1.OpenSessionResponse:
 		r.Session = a.GetSession().GetSession()
