@@ -77,6 +77,26 @@ test("the page accepts the rounds that the Go verifier accepts, and no others", 
   assert.ok(lines.length > 300);
 });
 
+test("draws digests that were withheld are looked up and compared", async () => {
+  const { withDigests } = await load("play/verify");
+  const lines = readFileSync("../chaos/verify/testdata/proofs/vectors.jsonl", "utf8").trim().split("\n");
+  const { page } = lines.map((line) => JSON.parse(line)).find(({ sample }) => sample === "steps");
+  const numbers = Object.keys(page).flatMap((name) => (name.endsWith(".betStep") && page[name] ? [page[name]] : []));
+  const full = numbers.sort((a, b) => a - b).map((number) => stepOf(page, number));
+  const seen = full.map((s) => (s.played.roundOpen ? { ...s, played: { ...s.played, drawsDigest: "" } } : s));
+  const verdictWith = async (lookUp) => {
+    const steps = await withDigests({ lookUp }, "earlier", seen);
+    return replay({ ...page, wasm: readFileSync(`../games/${page.game}/${page.game}.wasm`), steps }).catch(String);
+  };
+  const honest = (step, { session }) => {
+    assert.equal(session, "earlier");
+    return { effect: "applied", value: full.find(({ played }) => played.step === step).played };
+  };
+  assert.equal(await verdictWith(honest), "");
+  assert.match(await verdictWith(() => ({ effect: "applied", value: { drawsDigest: "00" } })), /differs in its draws/);
+  assert.match(await verdictWith(() => ({ effect: "not_applied" })), /has not returned the draws digest of step 1/);
+});
+
 test("a withheld win never counts as a matching balance", () => {
   const check = (before, walletSeq, balanceMinor) =>
     balanceCheckOf({ before, played: { position: { walletSeq }, balanceMinor, costMinor: 0n, roundWinMinor: 50n } });

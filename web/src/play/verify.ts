@@ -1,9 +1,9 @@
-import type { Player } from "@edgereel/client";
+import type { Player, Session } from "@edgereel/client";
 import type { Tone } from "../common/parts";
 import { algorithmOf } from "../verify/algorithm";
 import { balanceCheckOf } from "../verify/balance";
 import { jackpotCheckOf } from "../verify/jackpot";
-import type { Job } from "../verify/replay";
+import type { Job, Step } from "../verify/replay";
 import type { Round } from "./state";
 import { t } from "./texts";
 
@@ -35,7 +35,13 @@ export async function verify(player: Player, { session, sessionID, game, afterGa
   const wasm = await player.module(steps[0]?.played.moduleDigest ?? "");
   const { difference, error } =
     wasm.effect === "applied"
-      ? await inWorker({ game, wasm: wasm.value, seed, clientSeed, steps })
+      ? await inWorker({
+          game,
+          wasm: wasm.value,
+          seed,
+          clientSeed,
+          steps: await withDigests(session, sessionID, steps),
+        })
       : { error: t("verifyNoCode") };
   if (difference === undefined) return { tone: "none", seed, text: t("verifyNoReplay", { reason: String(error) }) };
   if (difference) return { tone: "act", seed, text: t("verifyFailed", { reason: difference }) };
@@ -52,6 +58,18 @@ export async function verify(player: Player, { session, sessionID, game, afterGa
   const outside = balances.includes("casino") ? [t("verifiedCasino")] : [];
   if (jackpot !== "none") outside.push(t("verifiedJackpot"));
   return { tone, seed, text: [t("verified"), order, ...assumed, ...outside].join(" ") };
+}
+
+/** Adds the draws digests that the server withheld while the round was open. A failed lookup leaves the rest out. */
+export async function withDigests(session: Session, sessionID: string | undefined, steps: Step[]): Promise<Step[]> {
+  const completed = [...steps];
+  for (const [i, step] of steps.entries()) {
+    if (step.played.drawsDigest || !step.played.roundOpen) continue;
+    const read = await session.lookUp(step.played.step, { session: sessionID });
+    if (read.effect !== "applied") break;
+    completed[i] = { ...step, played: { ...step.played, drawsDigest: read.value.drawsDigest } };
+  }
+  return completed;
 }
 
 interface Computed {

@@ -71,7 +71,7 @@ export async function replay({ game, wasm, seed, clientSeed, steps }: Job): Prom
     if (!out) return `the module rejected step ${i + 1}`;
     wonUnits += out.winUnits;
     const same = {
-      draws: (await draws.digest()) === played.drawsDigest,
+      draws: isWithheld(played) || (await draws.digest()) === played.drawsDigest,
       stake: played.unitStake === scale.unitStake && played.stakeMinor === (scale.unitStake && scale.stakeMinor),
       cost: charged(played, previous, i === 0 ? (fractionsOf(scale.stakeMinor) * BigInt(mode.cost_x100)) / 100n : 0n),
       win: paid(
@@ -91,8 +91,12 @@ export async function replay({ game, wasm, seed, clientSeed, steps }: Job): Prom
     state = out.state;
   }
   if (steps.at(-1)?.played.roundOpen) throw new Error("this page did not see the round end");
+  const withheld = steps.findIndex(({ played }) => isWithheld(played));
+  if (withheld >= 0) throw new Error(`the server has not returned the draws digest of step ${withheld + 1}`);
   return "";
 }
+
+const isWithheld = (played: PlayResponse) => played.roundOpen && !played.drawsDigest;
 
 /** Reports whether the debit fits the cost. The carry that this implies for before the step must be a fraction. */
 function charged(played: PlayResponse, previous: PlayResponse | undefined, costFractions: bigint): boolean {

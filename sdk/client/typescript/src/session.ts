@@ -202,9 +202,12 @@ export class Session {
     });
   }
 
-  /** Returns the response to an earlier step of the current session. Steps are numbered from 1. */
-  async lookUp(step: bigint, options: Options = {}): Promise<Applied<PlayResponse> | NotApplied> {
-    const read = await this.#ask("LookUpStep", { wallet: this.#wallet, session: this.id, step }, options);
+  /** Returns the response to an earlier step of `session`, by default the current one. Steps are numbered from 1. */
+  async lookUp(
+    step: bigint,
+    { session = this.id, ...options }: Options & { session?: string | undefined } = {},
+  ): Promise<Applied<PlayResponse> | NotApplied> {
+    const read = await this.#ask("LookUpStep", { wallet: this.#wallet, session, step }, options);
     return read.effect === "applied" ? read : asNotApplied(read);
   }
 
