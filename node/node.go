@@ -39,6 +39,7 @@ import (
 	"github.com/edgereel/edgereel/node/internal/games/catalog"
 	"github.com/edgereel/edgereel/node/internal/games/checks"
 	"github.com/edgereel/edgereel/node/internal/games/draws"
+	"github.com/edgereel/edgereel/node/internal/games/review"
 	"github.com/edgereel/edgereel/node/internal/mesh/access"
 	"github.com/edgereel/edgereel/node/internal/mesh/links"
 	"github.com/edgereel/edgereel/node/internal/mesh/peers"
@@ -104,6 +105,7 @@ type Node struct {
 	digests      *digests.Reporter
 	digestLog    *digests.AuditLog
 	alarms       *alarms.Service
+	secrecy      *review.Secrecy
 	pots         *pots.Service
 	rebalance    *rebalance.Service
 	monitor      *monitor.Monitor

@@ -16,6 +16,7 @@ import (
 	"github.com/edgereel/edgereel/node/internal/games/catalog"
 	"github.com/edgereel/edgereel/node/internal/games/checks"
 	"github.com/edgereel/edgereel/node/internal/games/draws"
+	"github.com/edgereel/edgereel/node/internal/games/review"
 	"github.com/edgereel/edgereel/node/internal/mesh/peers"
 	"github.com/edgereel/edgereel/node/internal/recovery/datadir"
 	"github.com/edgereel/edgereel/node/push"
@@ -24,6 +25,7 @@ import (
 	"github.com/edgereel/edgereel/node/telemetry"
 	"github.com/edgereel/edgereel/storage/blobs"
 	"github.com/edgereel/edgereel/transport"
+	"github.com/edgereel/edgereel/wallet"
 )
 
 // Raft settings of the registry, which changes every few seconds if it has jackpots, and rarely otherwise.
@@ -155,6 +157,7 @@ func (n *Node) startGames() error {
 	_ = writeChecksums() // keeps the built-in games cached if the node crashes
 	suspend := n.cfg.ReleaseChecks.SuspendOverpaying && n.cfg.HasRole(config.RoleVoter)
 	n.alarms = &alarms.Service{Registry: n.registry, Blobs: n.blobs, Suspend: suspend, Metrics: n.tel.Metrics, Log: n.log}
+	n.secrecy = &review.Secrecy{Registry: n.registry.State, Modules: n.releases, Blobs: n.blobs}
 	n.games = catalog.Games{
 		Config: &n.cfg, Replicas: n.servingReplicas, Registry: n.registry, Releases: n.releases, Blobs: n.blobs, Modules: n.releases.Builtins(),
 	}
@@ -174,7 +177,19 @@ func (n *Node) startReleases() {
 // startAlarms starts testing the rounds of the shards that this node leads.
 func (n *Node) startAlarms() {
 	n.runUntilClose("RTP alarms", func(ctx context.Context) { n.alarms.Run(ctx, n.registryCaughtUp) })
+	if n.cfg.HasRole(config.RoleVoter) { // an edge has no reports
+		n.runUntilClose("exposed draws", func(ctx context.Context) { n.secrecy.Watch(ctx, n.tel.Metrics.DrawsExposed) })
+	}
 	n.forEachReplica("overpayment tests", func(ctx context.Context, r *replica.Replica) { n.alarms.Follow(ctx, r.Shard, r.Group.Leads, r.Journal) })
+}
+
+// exposesDraws reports whether a node, as a leader, may send the secrets of a module's open rounds.
+func (n *Node) exposesDraws(node string, module wallet.Hash) bool {
+	if node == n.cfg.Node {
+		return false
+	}
+	member, _ := n.gossip.Member(node)
+	return !member.WithholdsDraws && n.secrecy.Hides(module)
 }
 
 // registryCaughtUp reports whether the registry has replayed its log, or was fetched from a voter.

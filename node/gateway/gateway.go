@@ -138,6 +138,9 @@ type Config struct {
 	PageURL func(operator, game, moduleDigest string) string
 	// Revision returns the live revision of a module's release, or "". It may be nil.
 	Revision func(game, moduleDigest string) string
+	// ExposesDraws reports whether a node that leads a shard may send what it should keep secret
+	// about a module's open rounds. It may be nil.
+	ExposesDraws func(node string, module wallet.Hash) bool
 	// AllowedOrigins lists the origins of the web pages that may call the API.
 	AllowedOrigins []string
 	RatePerSecond  float64

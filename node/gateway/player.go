@@ -9,6 +9,7 @@ import (
 	"github.com/edgereel/edgereel/internal/util/connlimit"
 	"github.com/edgereel/edgereel/node/internal/casino/brands"
 	"github.com/edgereel/edgereel/node/leader"
+	"github.com/edgereel/edgereel/storage/blobs"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -129,13 +130,24 @@ func (p *players) OpenSession(ctx context.Context, req *edgereelv1.OpenSessionRe
 }
 
 func (p *players) Play(ctx context.Context, req *edgereelv1.PlayRequest) (*edgereelv1.PlayResponse, error) {
-	res := &edgereelv1.PlayResponse{}
-	return res, p.route(ctx, req, res)
+	return p.routeStep(ctx, req)
 }
 
 func (p *players) LookUpStep(ctx context.Context, req *edgereelv1.LookUpStepRequest) (*edgereelv1.PlayResponse, error) {
+	return p.routeStep(ctx, req)
+}
+
+// routeStep returns a step's response. During an upgrade, it withholds what an earlier leader does not.
+func (p *players) routeStep(ctx context.Context, req walletRequest) (*edgereelv1.PlayResponse, error) {
 	res := &edgereelv1.PlayResponse{}
-	return res, p.route(ctx, req, res)
+	err := p.route(ctx, req, res)
+	if res.GetRoundOpen() && res.GetDrawsDigest() != "" && p.cfg.ExposesDraws != nil {
+		module, malformed := blobs.ParseDigest(res.GetModuleDigest())
+		if malformed != nil || p.cfg.ExposesDraws(res.GetPosition().GetNode(), wallet.Hash(module)) {
+			leader.WithholdDraws(res)
+		}
+	}
+	return res, err
 }
 
 func (p *players) CloseSession(ctx context.Context, req *edgereelv1.CloseSessionRequest) (*edgereelv1.CloseSessionResponse, error) {

@@ -134,6 +134,9 @@ type Config struct {
 	// Suspended reports whether a mode takes no new rounds, or fails if that is not known yet.
 	// The proposer waits for it, so it must not block.
 	Suspended func(game string, module wallet.Hash, mode string) (bool, error)
+	// HidesDraws reports whether a module's draws must stay secret while a round is open. If it is
+	// nil, that holds for every module.
+	HidesDraws func(module wallet.Hash) bool
 	// ReplacedBy returns the cluster that has taken over from this one, or "". It must not block.
 	ReplacedBy func() string
 	// Fenced returns the refusal of all writes while the cluster is or may be behind its backup, or

@@ -70,6 +70,7 @@ func (b *bench) restart(change func(*leader.Config)) {
 	cfg := leader.Config{
 		Node: "n", Shard: oneshard.Number, Group: b.Shard, Journal: b.Shard, Modules: rounds.Hosted{Host: b.Host}, Seeds: b.Ring, Directory: b.Directory,
 		Metrics: b.metrics, Now: func() time.Time { return b.now }, Rand: rand.Reader, Logger: slog.New(slog.NewTextHandler(b.log, nil)),
+		HidesDraws: func(wallet.Hash) bool { return false },
 	}
 	if change != nil {
 		change(&cfg)

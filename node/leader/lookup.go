@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"sync"
 
 	"google.golang.org/protobuf/proto"
@@ -43,7 +44,15 @@ func (s *Service) lookUpStep(ctx context.Context, call *Call, req *edgereelv1.Lo
 	if err != nil {
 		return nil, err
 	}
-	return s.stepResponse(ctx, res, op)
+	return s.stepResponse(ctx, res, op, res.RoundOpen && s.hasClosed(res))
+}
+
+// hasClosed reports whether the round of a step that this replica has applied is closed by now.
+func (s *Service) hasClosed(step *wallet.Result) bool {
+	var view wallet.View
+	var found bool
+	s.cfg.Group.View(func(sh *wallet.Shard) { view, found = sh.View(step.Wallet) })
+	return found && !slices.ContainsFunc(view.Sessions, func(ses wallet.SessionView) bool { return ses.Round != nil && ses.Round.Round == step.Round })
 }
 
 // findStep returns a step's result from the journal. It first does a linearizable

@@ -68,7 +68,7 @@ func (s *Service) play(ctx context.Context, call *Call, req *edgereelv1.PlayRequ
 		return s.repeatStep(ctx, &res, p.step)
 	}
 	s.countStep(&res, p.step.Mode, p.evaluation.MinCycleMS)
-	return s.stepResponse(ctx, &res, p.op)
+	return s.stepResponse(ctx, &res, p.op, false)
 }
 
 // hasLapsed reports whether a refusal names a time that has already come. An idle shard decides by

@@ -47,5 +47,5 @@ func (s *Service) repeatStep(ctx context.Context, res *wallet.Result, retry wall
 	if first.Person, first.RequestID, first.Debit = "", retry.RequestID, (wallet.Debit{}); first != retry {
 		return nil, refuse(wallet.CodeKeyReused, "step %d was asked with another body", retry.Step)
 	}
-	return s.stepResponse(ctx, res, op)
+	return s.stepResponse(ctx, res, op, false)
 }

@@ -64,13 +64,27 @@ func casinoRound(bet wallet.BetID) string {
 
 func ref(id wallet.ID, number uint64) string { return wallet.Ref{Wallet: id, Number: number}.String() }
 
-// stepResponse responds to a committed step, once any jackpot that it has claimed is decided.
-func (s *Service) stepResponse(ctx context.Context, res *wallet.Result, op wallet.Op) (proto.Message, error) {
+// stepResponse responds to a committed step, once any jackpot that it has claimed is decided. The
+// response has the step's secrets only if the step closed its round, or if closedSince is set.
+func (s *Service) stepResponse(ctx context.Context, res *wallet.Result, op wallet.Op, closedSince bool) (proto.Message, error) {
 	res, err := s.withPrize(ctx, res)
 	if err != nil {
 		return nil, err
 	}
-	return s.playResponse(res, op), nil
+	response := s.playResponse(res, op)
+	if res.RoundOpen && !closedSince && (s.cfg.HidesDraws == nil || s.cfg.HidesDraws(res.Digest)) {
+		WithholdDraws(response)
+	}
+	return response, nil
+}
+
+// WithholdDraws removes the two fields with which a player could test a guess of a step's draws
+// (PROTOCOL 59). The salt would allow that through the chain hash, which covers the step's record.
+func WithholdDraws(step *edgereelv1.PlayResponse) {
+	step.DrawsDigest = ""
+	if position := step.GetPosition(); position != nil {
+		position.ReceiptSalt = ""
+	}
 }
 
 // playResponse builds the response to a step. It is identical for the first execution

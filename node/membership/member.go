@@ -43,6 +43,9 @@ type Member struct {
 	Mesh, Public, Admin string
 	// Build is the version of the node's binary.
 	Build string
+	// WithholdsDraws is false up to v0.6.0, which sent the draws digest of every open round. Build
+	// cannot tell, because earlier binaries could be given any version.
+	WithholdsDraws bool
 	Status
 	// RTT is the round-trip time of the last successful probe, or 0.
 	RTT time.Duration
@@ -94,6 +97,8 @@ type meta struct {
 	Draining bool     `json:"d,omitempty"`
 	Short    bool     `json:"f,omitempty"`
 	Leaving  bool     `json:"x,omitempty"`
+	// WithholdsDraws is always set, if it fits.
+	WithholdsDraws bool `json:"w,omitempty"`
 	// LeadsBitmap and KeepsBitmap replace the lists if those do not fit. v0.2.0 reads
 	// only the lists.
 	LeadsBitmap []byte `json:"sb,omitempty"`
@@ -106,6 +111,10 @@ func (m meta) encode() ([]byte, error) {
 	if len(b) > maxMetaBytes {
 		m.LeadsBitmap, m.Leads = toBitmap(m.Leads)
 		m.KeepsBitmap, m.Keeps = toBitmap(m.Keeps)
+		b, err = json.Marshal(m)
+	}
+	if len(b) > maxMetaBytes { // without it, other nodes only withhold more
+		m.WithholdsDraws = false
 		b, err = json.Marshal(m)
 	}
 	if err != nil {
@@ -154,6 +163,7 @@ func (m meta) fill(member *Member) {
 	member.Region, member.Roles = m.Region, m.Roles
 	member.Mesh, member.Public, member.Admin = m.Mesh, m.Public, m.Admin
 	member.Build = m.Build
+	member.WithholdsDraws = m.WithholdsDraws
 	member.Status = Status{Leads: m.Leads, Keeps: m.Keeps, LoadPercent: m.Load, Draining: m.Draining, Short: m.Short}
 }
 

@@ -132,7 +132,7 @@ func New(cfg Config) (*Membership, error) {
 		farewell: make(chan farewell),
 		closed:   make(chan struct{}),
 		own: meta{
-			Region: cfg.Region, Roles: cfg.Roles, Build: cfg.Build,
+			Region: cfg.Region, Roles: cfg.Roles, Build: cfg.Build, WithholdsDraws: true,
 			Mesh: cfg.Mesh, Public: cfg.Public, Admin: cfg.Admin,
 		},
 	}

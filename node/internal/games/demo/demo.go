@@ -48,8 +48,9 @@ type Config struct {
 	Modules rounds.Modules
 	Now     func() time.Time
 	Rand    io.Reader
-	// DrawAlgorithm is as in leader.Config.
+	// DrawAlgorithm and HidesDraws are as in leader.Config.
 	DrawAlgorithm func() gamelogic.Algorithm
+	HidesDraws    func(module wallet.Hash) bool
 }
 
 // Service holds a node's demo wallets.

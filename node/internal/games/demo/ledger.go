@@ -3,6 +3,8 @@ package demo
 import (
 	"bytes"
 	"context"
+	"fmt"
+	"io"
 	"log/slog"
 	"slices"
 	"time"
@@ -30,6 +32,7 @@ type ledger struct {
 	state   *wallet.Shard
 	records []storage.Record
 	service *leader.Service
+	rand    io.Reader
 }
 
 func startingBalance(brand *wallet.Operator, game, currency string) int64 {
@@ -52,10 +55,10 @@ func newLedger(cfg *Config, source *wallet.Shard, id wallet.ID, by *edgereelv1.P
 	if err != nil {
 		return nil, err
 	}
-	l := &ledger{wallet: id, state: state}
+	l := &ledger{wallet: id, state: state, rand: cfg.Rand}
 	l.service = leader.New(leader.Config{
 		Node: cfg.Node, Group: l, Journal: l, Modules: cfg.Modules, Seeds: plainSeeds{}, Metrics: noMetrics{},
-		DrawAlgorithm: cfg.DrawAlgorithm, Now: cfg.Now, Rand: cfg.Rand, Logger: slog.New(slog.DiscardHandler),
+		DrawAlgorithm: cfg.DrawAlgorithm, HidesDraws: cfg.HidesDraws, Now: cfg.Now, Rand: cfg.Rand, Logger: slog.New(slog.DiscardHandler),
 	})
 	return l, nil
 }
@@ -79,6 +82,10 @@ func (l *ledger) Submit(ctx context.Context, task consensus.Task) (consensus.Ans
 		return consensus.Answer{Result: *repeat}, nil
 	}
 	entry := wallet.Entry{Version: l.state.Head().Version, Ops: []wallet.Op{op}}
+	// With a known salt, the chain hash would confirm a guess of an open round's state.
+	if _, err := io.ReadFull(l.rand, entry.Salt[:]); err != nil {
+		return consensus.Answer{}, &consensus.Error{Effect: wallet.NotAppliedRetryable, Code: consensus.CodeNotReady, Err: fmt.Errorf("draw a salt: %w", err)}
+	}
 	out, err := l.state.Apply(entry.Encode())
 	if err != nil {
 		return consensus.Answer{}, err

@@ -1,5 +1,6 @@
 // Package review turns the report of a release check into the registry's verdict, and into
-// the summary that an approver reads.
+// the summary that an approver reads. It also finds a release's best play in the report, and
+// whether its draws must stay secret.
 package review
 
 import (

@@ -1,0 +1,115 @@
+package review
+
+import (
+	"context"
+	"crypto/sha256"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/edgereel/edgereel/gamelogic"
+	"github.com/edgereel/edgereel/gamelogic/gate"
+	"github.com/edgereel/edgereel/gamelogic/table"
+	"github.com/edgereel/edgereel/games"
+	"github.com/edgereel/edgereel/internal/util/wait"
+	"github.com/edgereel/edgereel/node/registry"
+	"github.com/edgereel/edgereel/node/rounds"
+	"github.com/edgereel/edgereel/storage/blobs"
+	"github.com/edgereel/edgereel/wallet"
+)
+
+const watchEvery = 2 * time.Second
+
+// Secrecy decides which games' draws are kept from players while a round is open (PROTOCOL 59).
+// It is safe for concurrent use.
+type Secrecy struct {
+	Registry func() *registry.State
+	Modules  rounds.Modules
+	Blobs    *blobs.Store
+
+	cache sync.Map // the secrecy of each module that has been decided
+}
+
+type secrecy struct {
+	hides bool
+	// exposed is set if, in addition, the check is from a release that sent the draws digest.
+	exposed bool
+}
+
+// referenceModules have no report. TestReferenceGames_NeedNoSecrecy stands in for it.
+var referenceModules = sync.OnceValue(func() (digests []wallet.Hash) {
+	for _, g := range games.All() {
+		digests = append(digests, sha256.Sum256(g.Wasm))
+	}
+	return digests
+})
+
+// Hides reports whether a player might gain from knowing the draws of a module's open round. It is
+// also true while this node lacks the evidence to tell. It never waits for another node.
+func (s *Secrecy) Hides(module wallet.Hash) bool { return s.of(module).hides }
+
+func (s *Secrecy) of(module wallet.Hash) secrecy {
+	if cached, ok := s.cache.Load(module); ok {
+		return cached.(secrecy)
+	}
+	found, decided := s.decide(module)
+	if !decided {
+		return secrecy{hides: true}
+	}
+	s.cache.Store(module, found)
+	return found
+}
+
+func (s *Secrecy) decide(module wallet.Hash) (_ secrecy, decided bool) {
+	if hasNoChoices(s.Modules.Game(module)) || slices.Contains(referenceModules(), module) {
+		return secrecy{}, true
+	}
+	releases := s.Registry().Releases("")
+	at := slices.IndexFunc(releases, func(r *registry.Release) bool { return r.Played && r.Module == registry.Digest(module) })
+	switch {
+	case at < 0:
+		return secrecy{}, false
+	case releases[at].Kind == "table":
+		return secrecy{}, true
+	case releases[at].Report.IsZero():
+		return secrecy{hides: true}, true
+	}
+	text, err := s.Blobs.Read(blobs.Digest(releases[at].Report))
+	if err != nil { // a voter's installer fetches the report, and reports its own failures
+		return secrecy{}, false
+	}
+	report, err := gate.ParseReport(text)
+	if err != nil {
+		return secrecy{hides: true}, true
+	}
+	hides, recent := report.NeedsSecrecy(), slices.ContainsFunc(report.Modes, func(m gate.Mode) bool { return m.HiddenDraws != "" })
+	return secrecy{hides: hides, exposed: hides && !recent}, true
+}
+
+// hasNoChoices reports whether a loaded game can never offer more than one move.
+func hasNoChoices(game gamelogic.Game) bool {
+	if game == nil {
+		return false
+	}
+	_, isTable := game.(*table.Game)
+	actions := game.Manifest().Actions
+	return isTable || len(actions) == 1 && actions[0].Choices <= 1
+}
+
+// Watch calls publish, until ctx is done, for each release whose draws earlier nodes may have
+// exposed. It passes whether the release still takes rounds.
+func (s *Secrecy) Watch(ctx context.Context, publish func(game, version string, inPlay bool)) {
+	published := map[registry.Digest]bool{}
+	for {
+		state := s.Registry()
+		for _, r := range state.Releases("") {
+			if inPlay := state.TakesRounds(r); inPlay != published[r.Module] && r.Played && s.of(wallet.Hash(r.Module)).exposed {
+				published[r.Module] = inPlay
+				publish(r.Game, r.Version, inPlay)
+			}
+		}
+		if !wait.For(ctx, watchEvery) {
+			return
+		}
+	}
+}
