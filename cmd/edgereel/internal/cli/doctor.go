@@ -18,8 +18,8 @@ type doctorReport struct {
 	Schema   int               `json:"schema"`
 	OK       bool              `json:"ok"`       // true if no check failed; there may be warnings
 	Findings []finding.Finding `json:"findings"` // the most likely cause first; empty if nothing is wrong
-	// Notes has the ages of the backup and its drill, or advice if they are not set up. It
-	// never affects ok.
+	// Notes has the ages of the backup and its drill, or advice if they are not set up, and
+	// the releases whose hidden draws were exposed. It never affects ok.
 	Notes []finding.Finding `json:"notes"`
 	// Links has the round trip, packet loss and sending rate of each node's links to the voters.
 	Links []finding.Finding `json:"links"`

@@ -43,9 +43,11 @@ func readBackup(ctx context.Context, c *admin.Client, node string) (*edgereelv1.
 	return res, err
 }
 
-// Notes returns the ages of the backup and its drill, or advice if they are not set up.
-// They are not problems of the running cluster, which Diagnose reports.
-func Notes(nodes []Node) []finding.Finding { return reviewBackup(nodes).notes }
+// Notes returns the ages of the backup and its drill, or advice if they are not set up, and the
+// exposed releases. They are not problems of the running cluster, which Diagnose reports.
+func Notes(nodes []Node) []finding.Finding {
+	return slices.Concat(reviewBackup(nodes).notes, exposedReleases(nodes))
+}
 
 func (c *cluster) backup() {
 	c.found = slices.Concat(c.found, reviewLineage(c.nodes), reviewBackup(c.nodes).problems)
