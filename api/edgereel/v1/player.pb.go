@@ -763,7 +763,9 @@ type PlayResponse struct {
 	RoundWinMinor int64                  `protobuf:"varint,7,opt,name=round_win_minor,json=roundWinMinor,proto3" json:"round_win_minor,omitempty"`
 	NextActions   uint32                 `protobuf:"varint,8,opt,name=next_actions,json=nextActions,proto3" json:"next_actions,omitempty"`
 	ModuleDigest  string                 `protobuf:"bytes,9,opt,name=module_digest,json=moduleDigest,proto3" json:"module_digest,omitempty"`
-	DrawsDigest   string                 `protobuf:"bytes,10,opt,name=draws_digest,json=drawsDigest,proto3" json:"draws_digest,omitempty"`
+	// Empty if the step leaves its round open in a game that may hide draws. So is the position's
+	// receipt_salt. LookUpStep returns both once the round has closed.
+	DrawsDigest string `protobuf:"bytes,10,opt,name=draws_digest,json=drawsDigest,proto3" json:"draws_digest,omitempty"`
 	// Data for the studio's front end. It is opaque to the node.
 	Presentation []byte `protobuf:"bytes,11,opt,name=presentation,proto3" json:"presentation,omitempty"`
 	// Set when the module failed and the step became an incident.
