@@ -160,9 +160,11 @@ func (c *compilation) assemblyScript(ctx context.Context) (string, error) {
 		}
 	}
 	version := "AssemblyScript " + strings.TrimPrefix(c.ask(ctx, node, asc, "--version"), "Version ")
-	args := []string{asc, filepath.Join("assembly", "index.ts"), "-O3", "--runtime", "stub", "--noAssert", "--use", "abort=", "-o", c.out}
+	args := []string{asc, filepath.Join("assembly", "index.ts"), "--runtime", "stub", "--noAssert", "--use", "abort=", "-o", c.out}
 	if c.debug {
-		args = append(args, "--debug")
+		args = append(args, "-O0", "--debug") // every other level inlines, and an inlined function has no frame
+	} else {
+		args = append(args, "-O3")
 	}
 	return version, c.run(ctx, nil, node, args...)
 }

@@ -142,6 +142,7 @@ func TestRepeat_FindAndFixATrap(t *testing.T) {
 	for _, c := range []struct{ language, file, line, fault, want string }{
 		{"rust", "src/lib.rs", "if a == b && b == c {", `assert!(a + b + c < 15, "{} pearls", a - 2);`, "3 pearls"},
 		{"c", "game.c", "if (s[0] == s[1] &&", "if (s[0] + s[1] + s[2] == 15) __builtin_trap();", "in pays, called by"},
+		{"assemblyscript", "assembly/index.ts", "if (a == b && b == c)", "if (a + b + c == 15) unreachable();", "in assembly/index/pays, called by"},
 	} {
 		t.Run(c.language, func(t *testing.T) {
 			dir := newProject(t, c.language)
@@ -150,7 +151,7 @@ func TestRepeat_FindAndFixATrap(t *testing.T) {
 			if c.language == "rust" {
 				rewrite(t, cargo, cargo, `strip = "debuginfo"`, "debug = true")
 			}
-			module := buildOrSkip(t, &Build{Dir: dir, Debug: c.language == "c"}).Out
+			module := buildOrSkip(t, &Build{Dir: dir, Debug: c.language != "rust"}).Out
 			var out strings.Builder
 			err := (&Simulate{Module: module, Mode: "base", Rounds: 10_000, JSON: true}).Do(t.Context(), &out, silent())
 			failed := decoded[FailedRoundReport](t, out.String())
