@@ -111,9 +111,14 @@ func (w *shownWins) compare(s *sample) {
 	default:
 		w.compared++
 	}
+	most, held := big.NewInt(paid), ""
+	if atRisk, err := f.amount("at_risk"); err == nil && atRisk > 0 && !s.out.Closed { // a closed round holds nothing
+		most.Add(most, big.NewInt(atRisk))
+		held = fmt.Sprintf(" and holds %d", atRisk)
+	}
 	switch sum, length, unreadable := f.listed(); {
-	case sum.Cmp(big.NewInt(paid)) > 0 && string(f["limit_reached"]) != "true":
-		w.wrong.set(s, `a step lists wins of %d in total but pays %d: they must add up to what that step pays, or to more if "limit_reached" is true`, sum, paid)
+	case sum.Cmp(most) > 0 && string(f["limit_reached"]) != "true":
+		w.wrong.set(s, `a step lists wins of %d in total but pays %d%s: they must not exceed what that step pays plus the "at_risk" of an open round, unless "limit_reached" is true`, sum, paid, held)
 	case unreadable > 0:
 		w.unreadable.set(s, `an entry in a step's list of wins has no whole amount as its "win", so their sum was not checked`)
 	case length > 0 && sum.Cmp(big.NewInt(paid)) < 0: // the rest may be shown in a field of the studio's own

@@ -12,8 +12,13 @@ import (
 
 // closeShowing closes a round with a win of some stakes and a presentation.
 func closeShowing(stakes int32, presentation string) []byte {
-	const lengthAt, presentationAt = 16384 + 20, 16384 + 32
-	code := tiny.Join(tiny.Close(tiny.I32(stakes)), tiny.Store(lengthAt, tiny.I32(int32(len(presentation)))))
+	return withPresentation(tiny.Close(tiny.I32(stakes)), 0, presentation)
+}
+
+func withPresentation(step []byte, stateBytes int, presentation string) []byte {
+	const lengthAt = 16384 + 20
+	presentationAt := 16384 + 32 + stateBytes
+	code := tiny.Join(step, tiny.Store(lengthAt, tiny.I32(int32(len(presentation)))))
 	for i := 0; i < len(presentation); i += 4 {
 		word := binary.LittleEndian.Uint32([]byte(presentation[i:] + "   "))
 		code = tiny.Join(code, tiny.Store(int32(presentationAt+i), tiny.I32(int32(word))))
@@ -28,6 +33,10 @@ func TestCheck_ShownWins(t *testing.T) {
 	loss, broken := shows(0, `"0"`), closeShowing(0, `{"v":1,"grid":[[1],],"win":"0"}`)
 	either := func(a, b []byte) []byte { return tiny.If(tiny.Draw(2), a, b) }
 	rareBonus := tiny.If(tiny.Draw(1500), loss, tiny.Open(tiny.I32(0), tiny.I32(1), 1<<2))
+	gamble := func(fields string) []byte { // it pays one stake, and two more when the player collects
+		opening := withPresentation(tiny.Open(tiny.I32(1), tiny.I32(1), 1<<2), 4, `{"v":1,"win":"100",`+fields+`}`)
+		return tiny.If(tiny.Load(tiny.StateLength), shows(2, `"200"`), opening)
+	}
 	for _, c := range []struct {
 		name      string
 		play      []byte
@@ -43,6 +52,11 @@ func TestCheck_ShownWins(t *testing.T) {
 		{"a list and a scatter", shows(2, `"200","lines":[{"win":"120"},{"win":30}],"scatter_win":"50"`), 100, `^pass: .*\n$`},
 		{"a capped list", shows(2, `"200","wins":[{"win":"900"}],"limit_reached":true`), 100, `^pass: .*\n$`},
 		{"a list with more", shows(2, `"200","lines":[{"win":"200"},{"win":"1"}]`), 100, `^fail: .*lists wins of 201`},
+		{"a list of held wins", gamble(`"at_risk":"200","lines":[{"win":"250"},{"win":"50"}]`), 100, `^pass: .*\n$`},
+		{"a list without the held wins", gamble(`"at_risk":"200","lines":[{"win":"100"}]`), 100, `^pass: .*\n$`},
+		{"a list with more than is held", gamble(`"at_risk":"200","lines":[{"win":"301"}]`), 100, `^fail: .*lists wins of 301 in total but pays 100 and holds 200`},
+		{"a list with an unreadable at_risk", gamble(`"at_risk":"lots","lines":[{"win":"300"}]`), 100, `^fail: .*lists wins of 300 in total but pays 100:`},
+		{"a closed round that claims to hold wins", shows(2, `"200","at_risk":"100","lines":[{"win":"300"}]`), 100, `^fail: .*lists wins of 300 in total but pays 200:`},
 		{"only a scatter", shows(2, `"200","wins":[],"scatter_win":"200"`), 100, `^pass: .*\n$`},
 		{"a scatter with more", shows(2, `"200","wins":[],"scatter_win":"900"`), 100, `^fail: .*lists wins of 900`},
 		{"more, and an entry without an amount", shows(2, `"200","wins":[{"symbol":"bonus"},{"win":"900"}]`), 100, `^fail: .*lists wins of 900`},
