@@ -3,6 +3,7 @@ package gate
 import (
 	"context"
 	"errors"
+	"math"
 	"time"
 
 	"github.com/edgereel/edgereel/gamelogic/proof"
@@ -144,11 +145,12 @@ func (c *checker) forecastSeconds(s *modeState) float64 {
 	if len(s.Enumerations) > 0 {
 		leaves, countable = s.Enumerations[0].Result.Leaves, s.Enumerations[0].Result.Countable
 	}
+	perStep := s.pilotSpeed.Took.Seconds() / float64(s.pilot.steps())
 	if !countable {
-		return float64(c.predictedRounds(s, s.pilot)) * s.pilotSpeed.cost()
+		return float64(c.predictedRounds(s, s.pilot))*s.pilotSpeed.cost() + float64(c.levelSteps(s, math.MaxUint64))*perStep
 	}
-	steps := float64(leaves) * float64(len(c.exactStakes(s))-len(s.Enumerations))
-	return float64(c.cfg.Rounds)*s.pilotSpeed.cost() + steps*s.pilotSpeed.Took.Seconds()/float64(s.pilot.steps())
+	steps := float64(leaves)*float64(len(c.exactStakes(s))-len(s.Enumerations)) + float64(c.levelSteps(s, leaves))
+	return float64(c.cfg.Rounds)*s.pilotSpeed.cost() + steps*perStep
 }
 
 // predictedRounds predicts how many rounds a mode that cannot be enumerated needs. A

@@ -77,7 +77,7 @@ const (
 	forStakes
 	forForesight
 	forExact
-	forStrategies
+	_
 	forOpeningChoice
 )
 

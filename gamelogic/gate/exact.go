@@ -42,6 +42,11 @@ func (c *checker) exact(ctx context.Context) error {
 			return err
 		}
 	}
+	for _, s := range c.modes {
+		if err := c.betLevels(ctx, s, limit); err != nil {
+			return err
+		}
+	}
 	return nil
 }
 
@@ -111,7 +116,7 @@ func (c *checker) exactMode(ctx context.Context, s *modeState, limit time.Durati
 	return nil
 }
 
-// exactStakes returns the stakes at which a mode is enumerated: the smallest and, if the
+// exactStakes returns the stakes at which a mode is enumerated or solved: the smallest and, if the
 // module can see the stake, a random one of a usual size and the largest.
 func (c *checker) exactStakes(s *modeState) []int64 {
 	least := s.report.StakeMinor
@@ -131,7 +136,10 @@ func (c *checker) exactStakes(s *modeState) []int64 {
 // would miss a rare prize that is capped or overflows.
 func (c *checker) otherStakes(ctx context.Context, s *modeState, limit time.Duration) error {
 	stakes, name := c.exactStakes(s), s.mode.Name
-	if s.exact == nil || len(stakes) == 1 || c.failed() > 0 {
+	if s.exact == nil || len(stakes) == 1 {
+		return nil
+	}
+	if s.coverStakes(stakes[:1]); c.failed() > 0 {
 		return nil
 	}
 	for i := 1; i < len(stakes); i++ {
@@ -149,6 +157,7 @@ func (c *checker) otherStakes(ctx context.Context, s *modeState, limit time.Dura
 		default:
 			what, a, b := difference(s.exact, &e.Result)
 			if what == "" {
+				s.coverStakes(stakes[:i+1])
 				continue
 			}
 			c.add(StageExact, "exact-stakes", name, Fail, nil, "the %s of mode %q is %s at a stake of %d, but %s at a stake of %d", what, name, a, stakes[0], b, stakes[i])
@@ -157,6 +166,13 @@ func (c *checker) otherStakes(ctx context.Context, s *modeState, limit time.Dura
 	}
 	c.add(StageExact, "exact-stakes", name, Pass, nil, "mode %q has the same exact figures at the stakes %d", name, stakes)
 	return nil
+}
+
+// coverStakes records the stakes for which the exact range over strategies holds.
+func (s *modeState) coverStakes(stakes []int64) {
+	if s.exact.RTPOptimal != nil {
+		s.report.Exact.AtStakes = stakeList(stakes)
+	}
 }
 
 // difference returns the first figure in which two results differ and its values, or "".

@@ -23,7 +23,8 @@ func (c *checker) repeatFailures(ctx context.Context) {
 			continue
 		}
 		left--
-		if result.Stage != StageFuzz { // no round leads to a fuzzed step
+		// No round leads to a fuzzed step, and one that differs between stakes is whole and need not trap.
+		if result.Stage != StageFuzz && result.Name != checkLevels {
 			script = proof.FailingRound(ctx, c.game, script)
 		}
 		switch {

@@ -151,7 +151,8 @@ type Exact struct {
 	WhyNotCountable string  `json:"why_not_countable,omitempty"`
 	// OnlyBounds is set if RTPOptimal and RTPWorst may be out of a player's reach, because there
 	// are too many visible histories to solve.
-	OnlyBounds bool `json:"only_bounds,omitempty"`
+	OnlyBounds bool   `json:"only_bounds,omitempty"`
+	AtStakes   string `json:"at_stakes,omitempty"` // names the stakes at which the strategies were enumerated, if the module can see the stake
 }
 
 // Measured holds the results of a simulation.

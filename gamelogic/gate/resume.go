@@ -9,7 +9,7 @@ import (
 )
 
 // stateVersion must change whenever savedState or the way in which rounds are played and
-// scheduled changes, so that older checkpoints are ignored.
+// scheduled changes, so that older checkpoints are ignored, unless resume discards the affected part.
 const stateVersion = 5
 
 // savedState is the content of a checkpoint. The stages before enumeration take seconds
@@ -23,6 +23,7 @@ type savedState struct {
 // savedMode holds the results of a mode that are expensive to compute.
 type savedMode struct {
 	Enumerations []*enumeration // parallel to checker.exactStakes
+	Levels       *levels        // nil until the steps have been replayed at other stakes
 	Simulation   simulation
 	Comparison   *comparison // nil unless strategies are compared
 }
@@ -74,6 +75,11 @@ func (c *checker) resume() {
 			if s.Enumerations = s.Enumerations[:last]; last == 0 {
 				s.savedMode = savedMode{}
 			}
+		}
+		// Levels decides at which stakes the strategies are bounded. A release that does not save it
+		// has averaged their gains over stakes, which can show a fault but not rule one out.
+		if x := s.Comparison; x != nil && !x.Wrong && s.Levels == nil && c.replaysLevels() {
+			s.Comparison = &comparison{}
 		}
 	}
 	c.clockZero = c.cfg.CPUTime() - state.Spent

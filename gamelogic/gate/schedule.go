@@ -93,16 +93,21 @@ func (c *checker) simulationProgress() {
 func (c *checker) parallel(ctx context.Context, n int, work func(ctx context.Context, index int)) (time.Duration, error) {
 	before := c.spent()
 	err := c.within(ctx, c.cfg.Budget, c.simulationProgress, func(ctx context.Context) {
-		var next atomic.Int64
-		var workers sync.WaitGroup
-		for range min(n, c.cfg.Workers) {
-			workers.Go(func() {
-				for i := int(next.Add(1)) - 1; i < n; i = int(next.Add(1)) - 1 {
-					work(ctx, i)
-				}
-			})
-		}
-		workers.Wait()
+		c.each(n, func(i int) { work(ctx, i) })
 	})
 	return c.spent() - before, err
+}
+
+// each calls work for every index below n on the workers.
+func (c *checker) each(n int, work func(index int)) {
+	var next atomic.Int64
+	var workers sync.WaitGroup
+	for range min(n, c.cfg.Workers) {
+		workers.Go(func() {
+			for i := int(next.Add(1)) - 1; i < n; i = int(next.Add(1)) - 1 {
+				work(i)
+			}
+		})
+	}
+	workers.Wait()
 }

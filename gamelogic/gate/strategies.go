@@ -3,7 +3,6 @@ package gate
 import (
 	"context"
 	"math"
-	"math/rand/v2"
 	"slices"
 
 	"github.com/edgereel/edgereel/gamelogic"
@@ -25,7 +24,8 @@ const (
 
 // comparison is the state of the comparison of a mode's strategies with its declared one.
 // Each fixed rule is first tried alone, and then combined with others. That can fail a mode, but only
-// the bound on all strategies can pass it.
+// the bound on all strategies can pass it. No sum mixes stakes, because an average would hide a move
+// that overpays at one of them.
 type comparison struct {
 	Decisions              strategy.Decisions // reached by the declared strategy
 	Candidates             []*candidate
@@ -37,6 +37,9 @@ type comparison struct {
 
 	Openings uint64 // sampled for the bound, also before its restarts
 	Bound    bound
+	// Passed is the number of stakes whose bounds passed before Bound began. Low and High enclose their ranges.
+	Passed    int
+	Low, High float64
 }
 
 func (x *comparison) fail(fault error) { x.Fault, x.Wrong = fault.Error(), true }
@@ -72,9 +75,9 @@ func (j strategyJob) active() []*candidate {
 }
 
 // shortSample returns the least that every candidate plays. It is smaller if the bound does the work of
-// judging their RTPs, which it cannot do for all stakes.
+// judging their RTPs.
 func (j strategyJob) shortSample() (batches, rounds uint64) {
-	if j.c.measuring || j.c.variesStakes() || j.s.Comparison.Bound.Verdict != "" && !j.boundsAgree() {
+	if j.c.measuring || j.s.Comparison.Bound.Verdict != "" && !j.boundsAgree() {
 		return leastBatches, j.leastRounds()
 	}
 	return turnBatches, j.leastRounds() / (leastBatches / turnBatches)
@@ -176,18 +179,10 @@ func (j strategyJob) batchRounds() uint64 {
 	return min(max(min(j.leastRounds(), j.c.cfg.MaxRounds)/leastBatches+1, 64), 4096)
 }
 
-// stake returns the stake of the batch or turn with the given number.
-func (j strategyJob) stake(number uint64) int64 {
-	if !j.c.variesStakes() {
-		return j.s.report.StakeMinor
-	}
-	return j.c.likelyStake(rand.New(rand.NewPCG(j.c.random(forStrategies).Uint64(), number)), j.s.mode) //nolint:gosec // it picks test inputs and never affects a payout
-}
-
 func (j strategyJob) batch(number uint64, active []*candidate) strategy.Batch {
 	c := j.c
 	b := strategy.Batch{
-		Mode: j.s.mode.Name, StakeMinor: j.stake(number), Rounds: j.batchRounds(),
+		Mode: j.s.mode.Name, StakeMinor: j.s.report.StakeMinor, Rounds: j.batchRounds(),
 		Draws: gamelogic.NewStream(streamSeed(c.cfg.Seed, domainStrategies), c.digest, number),
 	}
 	for _, k := range active {
@@ -208,6 +203,10 @@ func (j strategyJob) advance(ctx context.Context) (err error) {
 
 func (j strategyJob) settle() {
 	x := j.s.Comparison
+	if j.needsNextStake() {
+		x.Low, x.High = j.boundRange()
+		x.Passed, x.Bound = x.Passed+1, bound{}
+	}
 	x.Wrong = x.Wrong || x.Bound.Verdict == Fail
 	x.Done = x.Wrong || !j.compares() && x.Bound.Verdict != ""
 }

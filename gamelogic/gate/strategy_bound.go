@@ -37,6 +37,18 @@ type bound struct {
 	Verdict                 Verdict             // empty while more turns are needed
 }
 
+// stake returns the stake of the current bound.
+func (j strategyJob) stake() int64 { return j.c.exactStakes(j.s)[j.s.Comparison.Passed] }
+
+// needsNextStake reports whether a bound that has passed must be repeated at another stake. It must if
+// it solved more steps than were replayed there. The seeds stay the same, so that an honest game does
+// not get a further chance to be unlucky.
+func (j strategyJob) needsNextStake() bool {
+	x := j.s.Comparison
+	replayed := j.s.Levels != nil && j.s.Levels.Complete
+	return x.Bound.Verdict == Pass && x.Bound.Sampling == nil && !replayed && x.Passed+1 < len(j.c.exactStakes(j.s))
+}
+
 // boundLeft predicts the number of openings that remain to be sampled.
 func (j strategyJob) boundLeft() uint64 {
 	b := &j.s.Comparison.Bound
@@ -77,7 +89,7 @@ func (j strategyJob) advanceBound(ctx context.Context) error {
 // openings samples those of the current turn. fault is the module's error, and err an interruption.
 func (j strategyJob) openings(ctx context.Context, size uint64) (_ *strategy.Sample, fault, err error) {
 	c, b := j.c, &j.s.Comparison.Bound
-	stakeMinor := j.stake(b.Turns)
+	stakeMinor := j.stake()
 	var parts [openingParts]*strategy.Sample
 	var faults [openingParts]error
 	_, err = c.parallel(ctx, openingParts, func(ctx context.Context, i int) {

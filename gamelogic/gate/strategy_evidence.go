@@ -65,13 +65,17 @@ func (j strategyJob) withUnseenAfter(half float64, openings uint64) float64 {
 	return unseen/2 + math.Hypot(unseen/2, half)
 }
 
-// boundRange returns the RTPs that no strategy gets beyond.
+// boundRange returns the RTPs that no strategy gets beyond, at any of the stakes so far.
 func (j strategyJob) boundRange() (low, high float64) {
-	b := &j.s.Comparison.Bound
+	x, b := j.s.Comparison, &j.s.Comparison.Bound
 	declared, _, _ := j.claims()
 	loss, lossHalf := b.Worst.mean(b.Rounds)
 	gain, half := b.Best.mean(b.Rounds)
-	return max(0, declared+loss-lossHalf), declared + gain + j.withUnseen(half)
+	low, high = max(0, declared+loss-lossHalf), declared+gain+j.withUnseen(half)
+	if x.Passed > 0 {
+		return min(low, x.Low), max(high, x.High)
+	}
+	return low, high
 }
 
 // atLeast returns the RTP that a gain is shown to reach, at z standard errors.

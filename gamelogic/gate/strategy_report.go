@@ -22,6 +22,9 @@ func (m Mode) ProvedRange() string {
 	if m.Exact.OnlyBounds {
 		text += ", but the ends of the range may need knowledge of the hidden state"
 	}
+	if m.Exact.AtStakes != "" {
+		text += otherStakesSampled(m.Exact.AtStakes)
+	}
 	return text
 }
 
@@ -39,6 +42,9 @@ func (j strategyJob) report() {
 	playable, moves := b.playable()
 	gain, half := playable.mean(b.Rounds)
 	reached := fmt.Sprintf("a player can reach an RTP of %.4f ± %.4f in mode %q", declared+gain, half, r.Mode)
+	if c.variesStakes() {
+		reached += fmt.Sprintf(" at a stake of %d", j.stake())
+	}
 	if check, reason := j.boundViolation(); b.Verdict == Fail {
 		c.add(StageFigures, check, r.Mode, Fail, nil, "%s, %s%s", reached, reason, naming(moves.Describe(b.Rounds)))
 	}
@@ -55,6 +61,9 @@ func (j strategyJob) report() {
 		basis = "only the upper end was enumerated, and the lower one is that of the strategies that were simulated"
 	} else if b.Sampling != nil {
 		basis = fmt.Sprintf("%d openings were sampled and the moves that follow them were compared by simulation", b.Rounds)
+	}
+	if c.variesStakes() {
+		basis += otherStakesSampled(stakeList(c.exactStakes(j.s)[:x.Passed+1]))
 	}
 	c.add(StageFigures, "strategies", r.Mode, Pass, figures,
 		"mode %q returns %.4f to %.4f with any strategy (at 99.9 %% confidence); this is evidence and not proof, because %s", r.Mode, low, most.RTP, basis)

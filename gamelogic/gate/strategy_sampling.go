@@ -92,10 +92,10 @@ func (j strategyJob) planTurn(ctx context.Context) (plan *turnPlan, fault, err e
 	if fault != nil || err != nil {
 		return nil, fault, err
 	}
-	situations, decisions := sample.Sorted(), float64(sample.Decisions())
+	situations, decisions, stakeMinor := sample.Sorted(), float64(sample.Decisions()), j.stake()
 	estimate := func(i, number int, rounds float64) strategy.Estimate {
 		return strategy.Estimate{
-			Mode: j.s.mode.Name, StakeMinor: j.stake(b.Turns), From: situations[i], Rounds: rounds, Pilot: number == 0, MaxSteps: j.maxSamplingSteps() / leastTasks,
+			Mode: j.s.mode.Name, StakeMinor: stakeMinor, From: situations[i], Rounds: rounds, Pilot: number == 0, MaxSteps: j.maxSamplingSteps() / leastTasks,
 			Seed: streamSeed(j.c.cfg.Seed, fmt.Sprintf("%s %x %d %d %d", domainEstimates, j.c.digest, b.Turns, i, number)),
 		}
 	}

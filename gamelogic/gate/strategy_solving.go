@@ -47,7 +47,7 @@ func (j strategyJob) advanceSolving(ctx context.Context) (fault, err error) {
 		return fault, err
 	}
 	took, situations := c.spent()-before, sample.Sorted()
-	v := &solver{strategyJob: j, stakeMinor: j.stake(b.Turns), solutions: map[string]solution{}}
+	v := &solver{strategyJob: j, stakeMinor: j.stake(), solutions: map[string]solution{}}
 	maps.Copy(v.solutions, b.Solutions) // an interrupted turn changes nothing
 	err = c.within(ctx, c.cfg.Budget, c.simulationProgress, func(ctx context.Context) {
 		fault = v.solve(ctx, v.unsolved(situations), max(c.maxLeaves(), b.Leaves)-b.Leaves, maxSplits)

@@ -9,6 +9,8 @@
 // Such fixed strategies can show that a game is wrong, but not that it is right. For that, Openings
 // samples the first decisions of many rounds, from which proof.Solve bounds all strategies at once.
 // If the rest of a round is too large to solve, Estimate bounds them from a sample of each move.
+//
+// All of these play at one stake. A Survey collects steps of every move and replays them at others.
 package strategy
 
 import (

@@ -2,8 +2,8 @@
 # Builds the modules that the test of the release path pushes, from the source
 # of Comet Spins with the compiler that games/build.sh installs:
 #   1.1.0  the same game as a new version
-#   1.2.0  the same game, which traps at a stake of 7.70 and at no other: what
-#          no check of a module can find, and a canary meets
+#   1.2.0  the same game, which traps at a stake of 7.70 and at no other, so
+#          that its check fails
 # and the sheets of both, which are that of 1.0.0 under their versions.
 set -eu
 
