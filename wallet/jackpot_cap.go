@@ -13,6 +13,14 @@ import (
 // contributions on average, and so do their x - seed. That fixes the mean odds.
 const CapRuleShard = 2
 
+// CapRuleEqualShares is cap rule 3. It is like [CapRuleShard], except that any paid round wins a full
+// pot with a chance of at least about 1/8. For that, the tiers' mean chances take at most half of a
+// round's values, the capped tiers get equal shares of the rest, and a full pot wins all of its share.
+const CapRuleEqualShares = 3
+
+// ShardDecides reports whether the pool has cap rule 2 or later.
+func (p *JackpotPool) ShardDecides() bool { return p.CapRule >= CapRuleShard }
+
 // CappedDraw is a draw that wins a capped tier if its pot is large enough.
 type CappedDraw struct {
 	// Tier is counted from 1.
@@ -21,7 +29,7 @@ type CappedDraw struct {
 	DropsAtMinor int64
 }
 
-// CappedClaim is what a claim records under cap rule 2.
+// CappedClaim is what a claim records since cap rule 2.
 type CappedClaim struct {
 	DropsAtMinor int64 `json:"drops_at_minor"`
 	// PotMinor is the pot by which the shard decided, and ContributedMinor its counter before the round.
@@ -43,7 +51,7 @@ func mulDiv(a, b, c uint64) uint64 {
 }
 
 // cappedShare returns how many times its weight each capped tier gets of the values that the other
-// tiers leave to a round. That is at least the round's counted cost.
+// tiers leave to a round under cap rule 2. That is at least the round's counted cost.
 func (p *JackpotPool) cappedShare(counted uint64) uint64 {
 	left, weights := uint64(math.MaxUint64), uint64(0)
 	for _, t := range p.Tiers {
@@ -56,23 +64,42 @@ func (p *JackpotPool) cappedShare(counted uint64) uint64 {
 	return left / weights
 }
 
-// DrawAt returns what a uniform value draws under cap rule 2, without terms and roll. No tier's range
+// width returns how many of a round's 2^64 values belong to a tier.
+func (p *JackpotPool) width(t JackpotTier, counted uint64) uint64 {
+	switch {
+	case t.CapMinor == 0:
+		return counted * p.weight(t)
+	case p.CapRule != CapRuleEqualShares:
+		return p.cappedShare(counted) * p.weight(t)
+	}
+	spare, capped := uint64(math.MaxUint64), uint64(0)
+	for _, other := range p.Tiers {
+		if spare -= counted * p.weight(other); other.CapMinor != 0 {
+			capped++
+		}
+	}
+	return counted*p.weight(t) + spare/capped
+}
+
+// gapMinor returns how far below its cap a pot may be for a tier's value at a position, counted
+// from 1, to win it.
+func (p *JackpotPool) gapMinor(t JackpotTier, counted, position uint64) int64 {
+	return int64(min(t.span(), mulDiv(counted*p.weight(t), t.span(), position)/2))
+}
+
+// DrawAt returns what a uniform value draws since cap rule 2, without terms and roll. No tier's range
 // of values depends on a pot, so a nearly full pot takes no chance from another tier.
 func (p *JackpotPool) DrawAt(value uint64, costMinor int64) JackpotDraw {
 	counted := uint64(p.CountedMinor(costMinor))
 	for i, t := range p.Tiers {
-		weight, share := p.weight(t), counted
-		if t.CapMinor != 0 {
-			share = p.cappedShare(counted)
-		}
-		if value >= share*weight {
-			value -= share * weight
+		if width := p.width(t, counted); value >= width {
+			value -= width
 			continue
 		}
 		if t.CapMinor == 0 {
 			return JackpotDraw{Tier: uint8(i + 1)}
 		}
-		dropsAtMinor := t.CapMinor - int64(min(t.span(), mulDiv(counted*weight, t.span(), value+1)/2))
+		dropsAtMinor := t.CapMinor - p.gapMinor(t, counted, value+1)
 		if counted > 0 && dropsAtMinor <= p.HighestPotMinor(t, costMinor) {
 			return JackpotDraw{Capped: CappedDraw{uint8(i + 1), dropsAtMinor}}
 		}
@@ -82,9 +109,12 @@ func (p *JackpotPool) DrawAt(value uint64, costMinor int64) JackpotDraw {
 }
 
 // HighestPotMinor returns the pot at which a round's chance fills a capped tier's range of values.
-// A larger pot counts as this one.
+// A larger pot counts as this one. Cap rule 2 rounds it down, which can leave most of the range unused.
 func (p *JackpotPool) HighestPotMinor(t JackpotTier, costMinor int64) int64 {
 	counted := uint64(p.CountedMinor(costMinor))
+	if p.CapRule == CapRuleEqualShares {
+		return t.CapMinor - p.gapMinor(t, counted, p.width(t, counted))
+	}
 	high, low := bits.Mul64(t.span(), counted)
 	gap, rest := bits.Div64(high, low, 2*p.cappedShare(counted))
 	return t.CapMinor - int64(gap+min(rest, 1))
@@ -113,7 +143,7 @@ func (s *Shard) contributedMinor(id PotID) int64 {
 	return 0
 }
 
-// PotAt returns the pot by which a claim under cap rule 2 is finally decided. It is less than the
+// PotAt returns the pot by which a claim with a [CappedClaim] is finally decided. It is less than the
 // shard's only if money has left the pot without the shard knowing.
 func (c *JackpotClaim) PotAt(r PotReading) int64 {
 	return min(c.Capped.PotMinor, c.Tier.SeedMinor+r.fundMinor(c.Capped.ContributedMinor))

@@ -95,7 +95,7 @@ func TestJackpot_CapRuleRefusals(t *testing.T) {
 	}
 	profile.Settings.Revision = 9
 	for want, spoil := range map[string]func(*wallet.JackpotPool){
-		"cap rule 3":    func(p *wallet.JackpotPool) { p.CapRule = 3 },
+		"cap rule 4":    func(p *wallet.JackpotPool) { p.CapRule = 4 },
 		"cap rule 2":    func(p *wallet.JackpotPool) { p.Tiers = p.Tiers[:1] },
 		"do not match":  func(p *wallet.JackpotPool) { p.DisplayNames = []string{"a"} },
 		"64 characters": func(p *wallet.JackpotPool) { p.DisplayNames = []string{"", strings.Repeat("雷", 65)} },
@@ -113,15 +113,23 @@ func TestJackpot_CapRuleRefusals(t *testing.T) {
 
 // The winning values of a tier are the first of its range, so a search counts them.
 func TestJackpot_ChanceIsGrowthOverTheDistanceToTheCap(t *testing.T) {
+	expectGrowthOverDistance(t, wallet.CapRuleShard)
+	expectGrowthOverDistance(t, wallet.CapRuleEqualShares)
+}
+
+func expectGrowthOverDistance(t *testing.T, rule uint8) {
 	for _, tier := range []wallet.JackpotTier{
 		{RatePPM: 5000, SeedMinor: 2500, CapMinor: 5000}, {RatePPM: 1_000_000, SeedMinor: 1, CapMinor: 101}, {RatePPM: 2500, SeedMinor: 1e9, CapMinor: 1e10},
 	} {
-		pool := &wallet.JackpotPool{CapRule: wallet.CapRuleShard, Tiers: []wallet.JackpotTier{tier}}
+		pool := &wallet.JackpotPool{CapRule: rule, Tiers: []wallet.JackpotTier{tier}}
 		if pool.MaxCostMinor() < tier.MeanOddsMinor() {
 			t.Errorf("%+v counts only %d of a round's cost", tier, pool.MaxCostMinor())
 		}
 		for _, costMinor := range []int64{1, 37, tier.MeanOddsMinor()} {
 			highestMinor := pool.HighestPotMinor(tier, costMinor)
+			if rule == wallet.CapRuleEqualShares {
+				highestMinor-- // the highest pot wins all of the tier's values
+			}
 			for _, potMinor := range []int64{tier.SeedMinor, (tier.SeedMinor + highestMinor) / 2, highestMinor} {
 				halves := sort.Search(math.MaxInt64, func(half int) bool {
 					draw := pool.DrawAt(2*uint64(half), costMinor)
@@ -132,6 +140,49 @@ func TestJackpot_ChanceIsGrowthOverTheDistanceToTheCap(t *testing.T) {
 					t.Errorf("%+v at %d: a cost of %d has the chance %g, want %g", tier, potMinor, costMinor, got, want)
 				}
 			}
+		}
+	}
+}
+
+func equalSharesPool() wallet.JackpotPool {
+	pool := goldPool()
+	pool.CapRule = wallet.CapRuleEqualShares
+	return pool
+}
+
+func TestJackpot_CapRule3NeedsVersion10(t *testing.T) {
+	w, id, _ := cappedWorld(t)
+	profile := &wallet.Operator{Operator: operator, Settings: &wallet.OperatorSettings{Revision: 50, Jackpots: []wallet.JackpotPool{equalSharesPool()}}}
+	w.refused(wallet.NotAppliedRetryable, wallet.CodeUnsupportedVersion, profile)
+	if older := profile.AtVersion9(); wallet.VersionOf(older) != 9 || older.Jackpots()[0].CapRule != wallet.CapRuleShard {
+		t.Errorf("version 9 gets %+v", older.Settings)
+	}
+	w.must(reads(1e9, 0, 0), &wallet.Activate{Version: 10})
+	w.refused(wallet.NotApplied, wallet.CodeInvalid, w.needing(id, 1, 13_000)) // the activation changes no rule
+	w.setPools(equalSharesPool())
+	w.refused(wallet.NotApplied, wallet.CodeInvalid, w.needing(id, 1, 13_001))
+	w.decides(w.needing(id, 1, 12_999), 12_999, true)
+	if known := w.s.CappedPots(); len(known) != 1 || known[0].Reading.OthersMinor != 1e9 {
+		t.Errorf("after the switch, the shard knows %+v", known)
+	}
+}
+
+// Without its last tag, a verifier of v0.6.0 would decode the step, and accuse the cluster.
+func TestJackpot_ADrawOfCapRule3HasItsOwnTag(t *testing.T) {
+	later, earlier := wallet.EncodeOp(samplesV10()[1]), wallet.EncodeOp(samplesV9()[1])
+	tag := later[len(later)-1]
+	for _, forged := range [][]byte{later[:len(later)-1], append(earlier, tag)} {
+		if _, err := wallet.DecodeOp(forged); err == nil {
+			t.Errorf("%x was decoded", forged)
+		}
+	}
+}
+
+func TestGolden_V10(t *testing.T) {
+	goldenOps(t, "v10", samplesV10())
+	for _, op := range samplesV10() {
+		if got := wallet.VersionOf(op); got != 10 {
+			t.Errorf("%s needs version %d", op.Kind(), got)
 		}
 	}
 }

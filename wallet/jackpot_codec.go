@@ -13,6 +13,12 @@ type JackpotTerms string
 // maxTermsBytes is enough for the terms of any valid pool.
 const maxTermsBytes = 256
 
+// laterRuleFlag is set in the last byte of terms that have cap rule 3 or later. No integer ends with
+// such a byte, so they can be recognised without decoding them.
+const laterRuleFlag = 0x80
+
+func (t JackpotTerms) haveLaterRule() bool { return t != "" && t[len(t)-1]&laterRuleFlag != 0 }
+
 // Terms returns what a draw records about the pool.
 func (p *JackpotPool) Terms() JackpotTerms {
 	return JackpotTerms(p.appendDrawTerms(make([]byte, 0, maxTermsBytes)))
@@ -24,6 +30,8 @@ func (t JackpotTerms) Pool() (*JackpotPool, error) {
 	p := decodeTerms(r)
 	if r.tagged(CapRuleShard) {
 		p.CapRule = CapRuleShard
+	} else if r.tagged(laterRuleFlag | CapRuleEqualShares) {
+		p.CapRule = CapRuleEqualShares
 	}
 	if err := r.done(); err != nil {
 		return nil, fmt.Errorf("decode a jackpot's terms: %w", err)
@@ -35,8 +43,11 @@ func (t JackpotTerms) Pool() (*JackpotPool, error) {
 }
 
 func (p *JackpotPool) appendDrawTerms(b []byte) []byte {
-	if b = p.appendTerms(b); p.CapRule != 0 {
-		b = append(b, p.CapRule)
+	switch b = p.appendTerms(b); {
+	case p.CapRule > CapRuleShard:
+		return append(b, laterRuleFlag|p.CapRule)
+	case p.CapRule != 0:
+		return append(b, p.CapRule)
 	}
 	return b
 }
@@ -116,6 +127,11 @@ func (d *JackpotDraw) encode(w *writer) {
 		w.byte(d.Capped.Tier)
 		w.int(d.Capped.DropsAtMinor)
 	}
+	// A verifier of ledger version 9 takes unknown terms for a forgery, but knows that it is too old
+	// to judge an unknown tag.
+	if d.Terms.haveLaterRule() {
+		w.byte(tagLaterCapRule)
+	}
 }
 
 func (d *JackpotDraw) decode(r *reader) {
@@ -125,7 +141,7 @@ func (d *JackpotDraw) decode(r *reader) {
 			d.Capped = CappedDraw{r.byte(), r.int()}
 			r.set(d.Capped != CappedDraw{})
 		}
-		r.set(d.isSet())
+		r.set(d.isSet() && r.tagged(tagLaterCapRule) == d.Terms.haveLaterRule())
 	}
 }
 

@@ -14,6 +14,9 @@ const versionJackpots = 8
 // versionCapRule is the first ledger version with [CapRuleShard] and the display names of tiers.
 const versionCapRule = 9
 
+// versionEqualShares is the first ledger version with [CapRuleEqualShares].
+const versionEqualShares = 10
+
 // MaxPrizeMinor is the most that one jackpot win pays. Any excess stays in the pot.
 const MaxPrizeMinor = 1_000_000_000_000_000
 
@@ -39,8 +42,9 @@ type JackpotPool struct {
 	Games    []string
 	Paused   bool
 	Tiers    []JackpotTier
-	// CapRule is [CapRuleShard], or 0 for cap rule 1 and in a pool without a cap. DisplayNames is nil,
-	// or has an optional name for players for each tier. Both require ledger version 9.
+	// CapRule is [CapRuleShard], [CapRuleEqualShares], or 0 for cap rule 1 and in a pool without a cap.
+	// DisplayNames is nil, or has an optional name for players for each tier. Both require ledger
+	// version 9, and cap rule 3 requires version 10.
 	CapRule      uint8
 	DisplayNames []string
 }
@@ -92,10 +96,10 @@ func (t JackpotTier) MeanOddsMinor() int64 {
 	return int64(mulDiv(t.span(), million/2, uint64(t.RatePPM)))
 }
 
-// weight returns how many of the 2^64 draws hit a tier for each minor unit of cost. Under cap rule
+// weight returns how many of the 2^64 draws hit a tier for each minor unit of cost. Since cap rule
 // 2, that is the mean.
 func (p *JackpotPool) weight(t JackpotTier) uint64 {
-	if p.CapRule == CapRuleShard {
+	if p.ShardDecides() {
 		return math.MaxUint64 / uint64(t.MeanOddsMinor())
 	}
 	return math.MaxUint64 / uint64(t.ClaimOddsMinor())
@@ -107,7 +111,8 @@ func (t JackpotTier) Contribution(countedMinor int64) PotAmount {
 	return PotAmount{countedMinor/million*t.RatePPM + micros/million, micros % million}
 }
 
-// MaxCostMinor returns the highest cost at which the tiers' chances add up to at most 1.
+// MaxCostMinor returns the highest cost at which the tiers' chances add up to at most 1. Under
+// cap rule 3, a pool with several tiers counts half of that, to leave a chance for its full pots.
 func (p *JackpotPool) MaxCostMinor() int64 {
 	var sum, carry uint64
 	for _, t := range p.Tiers {
@@ -115,7 +120,11 @@ func (p *JackpotPool) MaxCostMinor() int64 {
 			return 0
 		}
 	}
-	return int64(math.MaxUint64 / sum)
+	limitMinor := int64(math.MaxUint64 / sum)
+	if p.CapRule == CapRuleEqualShares && len(p.Tiers) > 1 {
+		return limitMinor - limitMinor/2 // it rounds up, so that every valid pool can switch
+	}
+	return limitMinor
 }
 
 // CountedMinor returns the part of a round's cost that contributes and draws.
@@ -123,10 +132,10 @@ func (p *JackpotPool) CountedMinor(costMinor int64) int64 {
 	return max(0, min(costMinor, p.MaxCostMinor()))
 }
 
-// TierAt returns the tier that a uniform draw hits, counted from 1, or 0 for a miss. Under cap
+// TierAt returns the tier that a uniform draw hits, counted from 1, or 0 for a miss. Since cap
 // rule 2 it returns only uncapped tiers; see [JackpotPool.DrawAt].
 func (p *JackpotPool) TierAt(draw uint64, costMinor int64) uint8 {
-	if p.CapRule == CapRuleShard {
+	if p.ShardDecides() {
 		return p.DrawAt(draw, costMinor).Tier
 	}
 	counted := uint64(p.CountedMinor(costMinor))
@@ -211,7 +220,7 @@ func (p *JackpotPool) checkTerms() error {
 	if len(p.Tiers) == 0 || len(p.Tiers) > maxTiers {
 		return p.invalid("it needs 1 to %d tiers", maxTiers)
 	}
-	if p.CapRule != 0 && (p.CapRule != CapRuleShard || !p.HasCap()) {
+	if p.CapRule != 0 && (!p.ShardDecides() || p.CapRule > CapRuleEqualShares || !p.HasCap()) {
 		return p.invalid("it cannot have cap rule %d", p.CapRule)
 	}
 	for i, t := range p.Tiers {

@@ -16,7 +16,7 @@ type JackpotDraw struct {
 	Tier uint8
 	// Roll is a second uniform value, which decides a claim under cap rule 1. It is 0 for a miss.
 	Roll uint64
-	// Capped replaces Tier and Roll for a capped tier under cap rule 2. It requires version 9.
+	// Capped replaces Tier and Roll for a capped tier since cap rule 2. It requires version 9.
 	Capped CappedDraw
 }
 
@@ -37,7 +37,11 @@ func (d *JackpotDraw) Fits(pool *JackpotPool) bool {
 		return d.Capped.DropsAtMinor == 0 && (d.Tier == 0 || pool.CapRule == 0 || pool.Tiers[d.Tier-1].CapMinor == 0)
 	}
 	t := pool.Tiers[d.Capped.Tier-1]
-	return d.Tier == 0 && pool.CapRule == CapRuleShard && t.SeedMinor <= d.Capped.DropsAtMinor && d.Capped.DropsAtMinor < t.CapMinor
+	highestMinor := t.CapMinor
+	if pool.CapRule == CapRuleShard {
+		highestMinor--
+	}
+	return d.Tier == 0 && pool.ShardDecides() && t.SeedMinor <= d.Capped.DropsAtMinor && d.Capped.DropsAtMinor <= highestMinor
 }
 
 func (d *JackpotDraw) isSet() bool { return *d != JackpotDraw{} }

@@ -45,6 +45,9 @@ func (o *Operator) decode(r *reader) {
 }
 
 func (o *Operator) fieldsVersion() uint8 {
+	if slices.ContainsFunc(o.Jackpots(), func(p JackpotPool) bool { return p.CapRule == CapRuleEqualShares }) {
+		return versionEqualShares
+	}
 	if o.settings().hasPoolOptions() {
 		return versionCapRule
 	}
@@ -67,6 +70,17 @@ func (o *Operator) fieldsVersion() uint8 {
 		return versionPlayerLimits
 	}
 	return versionActorsIf(o.Settings != nil)
+}
+
+// ForShards returns a copy of the profile without the display names of tiers. They decide nothing,
+// and a verifier of ledger version 8 rejects a journal that has them, so they stay in the registry.
+func (o *Operator) ForShards() *Operator {
+	return o.WithPools(func(p *JackpotPool) { p.DisplayNames = nil })
+}
+
+// AtVersion9 returns a copy of the profile with the cap rule that ledger version 9 knows.
+func (o *Operator) AtVersion9() *Operator {
+	return o.WithPools(func(p *JackpotPool) { p.CapRule = min(p.CapRule, CapRuleShard) })
 }
 
 // AtVersion8 returns a copy of the profile without the fields that ledger version 8 lacks.

@@ -64,6 +64,9 @@ func (o *Play) decode(r *reader) {
 }
 
 func (o *Play) fieldsVersion() uint8 {
+	if o.Jackpot.Terms.haveLaterRule() {
+		return versionEqualShares
+	}
 	if o.Jackpot.Capped != (CappedDraw{}) {
 		return versionCapRule
 	}

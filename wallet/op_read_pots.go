@@ -77,12 +77,12 @@ func (s *Shard) learnPot(id PotID, r PotReading) {
 	s.readings[id] = r
 }
 
-// CappedPots returns the pots that have cap rule 2, in order, with the shard's readings.
+// CappedPots returns the pots that have cap rule 2 or later, in order, with the shard's readings.
 func (s *Shard) CappedPots() (pots []KnownPot) {
 	for name, o := range s.operators {
 		for _, p := range o.Jackpots() {
 			for _, t := range p.Tiers {
-				if id := (PotID{name, p.ID, p.Currency, t.Name}); p.CapRule == CapRuleShard && t.CapMinor != 0 {
+				if id := (PotID{name, p.ID, p.Currency, t.Name}); p.ShardDecides() && t.CapMinor != 0 {
 					pots = append(pots, KnownPot{id, s.readings[id]})
 				}
 			}

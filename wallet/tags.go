@@ -19,6 +19,7 @@ const (
 	tagJackpot        = 0x5e
 	tagCapped         = 0x5f
 	tagReading        = 0x61
+	tagLaterCapRule   = 0x63
 )
 
 // Since version 7, the head of a snapshot ends with tagged fields too.

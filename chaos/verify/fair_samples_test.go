@@ -56,6 +56,13 @@ var miniAndGrand = []wallet.JackpotTier{
 	{Name: "grand", RatePPM: 50_000, SeedMinor: 100, CapMinor: 500},
 }
 
+// Under cap rule 3, a stake of 500 counts as 286.
+var threeTiers = []wallet.JackpotTier{
+	{Name: "mini", RatePPM: 10_000, SeedMinor: 7, OddsMinor: 4000},
+	{Name: "minor", RatePPM: 50_000, SeedMinor: 2, CapMinor: 102},
+	{Name: "grand", RatePPM: 100_000, SeedMinor: 100, CapMinor: 500},
+}
+
 var samples = []sample{
 	{name: "paid", game: "harbor-lines", mode: "base", stakeMinor: 20, wanted: wins, verdict: fairness.Fair},
 	{name: "released", game: "harbor-lines", mode: "base", stakeMinor: 20, released: true, wanted: wins, verdict: fairness.Consistent},
@@ -73,6 +80,7 @@ var samples = []sample{
 	{name: "declined", game: "harbor-lines", mode: "base", stakeMinor: 20, tiers: miniAndGrand, wanted: func(r *wallet.Result) bool { return r.Jackpot.Tier == "grand" && !hasPrize(r) }, verdict: fairness.Consistent},
 	{name: "pot_too_small", game: "harbor-lines", mode: "base", stakeMinor: 20, tiers: miniAndGrand[1:], capRule: 2, wanted: func(r *wallet.Result) bool { return r.PotMinor > 100 }, verdict: fairness.Fair},
 	{name: "seamless_shard_drop", game: "harbor-lines", mode: "base", stakeMinor: 500, seamless: true, tiers: miniAndGrand[1:], capRule: 2, wanted: hasPrize, verdict: fairness.Consistent},
+	{name: "equal_shares", game: "harbor-lines", mode: "base", stakeMinor: 500, tiers: threeTiers, capRule: 3, wanted: func(r *wallet.Result) bool { return r.Kind == wallet.KindPlay && r.PotMinor > 100 }, verdict: fairness.Fair},
 	{name: "seamless_drop", game: "harbor-lines", mode: "base", stakeMinor: 100, seamless: true, tiers: miniAndGrand[1:], wanted: hasPrize, verdict: fairness.Consistent},
 	{name: "carry_prize", game: "storm-peak", mode: "base", stakeMinor: 87, tiers: miniAndGrand[:1], wanted: carries, verdict: fairness.Consistent},
 	{name: "steps_prize", game: "storm-peak", mode: "buy", stakeMinor: 7, tiers: miniAndGrand, wanted: hasPrize, verdict: fairness.Consistent},

@@ -48,7 +48,7 @@ type potAudit struct {
 	owners   map[uint32]map[wallet.ID]string
 	problems []check.Problem
 
-	// readings holds those of cap rule 2 in the present epoch, and leastPaidMinor what they imply.
+	// readings holds those of cap rule 2 or 3 in the present epoch, and leastPaidMinor what they imply.
 	readings       map[wallet.PotID][]readingRange
 	leastPaidMinor map[wallet.PotID]int64
 }

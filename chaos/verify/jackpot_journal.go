@@ -28,7 +28,7 @@ type jackpotState struct {
 	PaidSeq uint64
 	// Cluster is the shard's cluster, if a restore or a draw has shown it since operations were skipped.
 	Cluster string
-	// Readings holds what the shard was told about the pots with cap rule 2 since the last restore.
+	// Readings holds what the shard was told about the pots with cap rule 2 or 3 since the last restore.
 	Readings map[wallet.PotID]*potReadings
 	// DroppedReadings is true if readings before a restore were not compared with other shards' wins.
 	DroppedReadings bool
@@ -81,7 +81,7 @@ type claim struct {
 	wallet.JackpotClaim
 	// ContributedMinor is what the shard had put into the pot at the hit.
 	ContributedMinor int64
-	// Known is the shard's reading at the hit, under cap rule 2.
+	// Known is the shard's reading at the hit, under cap rule 2 or 3.
 	Known wallet.PotReading
 }
 
@@ -93,7 +93,7 @@ type win struct {
 	Empties bool
 	// Declined precedes the win in its shard.
 	Declined decline
-	// SpentMinor is the pot's spent sum after a win under cap rule 2, and Epoch that of its claim.
+	// SpentMinor is the pot's spent sum after a win under cap rule 2 or 3, and Epoch that of its claim.
 	// Both are 0 for other wins.
 	SpentMinor int64
 	Epoch      uint32

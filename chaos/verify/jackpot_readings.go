@@ -12,7 +12,7 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// potReadings follows what one shard was told about a pot with cap rule 2. It is part of a
+// potReadings follows what one shard was told about a pot with cap rule 2 or 3. It is part of a
 // checkpoint, so its field names must not change.
 type potReadings struct {
 	Latest wallet.PotReading

@@ -51,6 +51,23 @@ func TestCapRule2_HonestLedgersPass(t *testing.T) {
 	})
 }
 
+func TestCapRule3_HonestLedgersPass(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newPotsOf(t, sample{game: "harbor-lines", mode: "base", stakeMinor: 20, tiers: threeTiers, capRule: wallet.CapRuleEqualShares})
+		p.playBoth(4)
+		for _, pot := range p.book.Pots {
+			var err error
+			*p.book, err = p.book.Adjust(wallet.PotID{}, pot.ID, 400, 1)
+			succeed(t, err)
+		}
+		p.read()
+		p.playBoth(24)
+		if j := p.passes(Config{}, "how soon").Jackpots; j.Wins < 2 {
+			t.Errorf("the full pots have not dropped: %+v", j)
+		}
+	})
+}
+
 func TestCapRule2_PlantedLies(t *testing.T) {
 	// The registry lies in a way that the shards' ledgers accept, and then tells the truth again.
 	registry := func(leadMinor int64, rounds int) func(*pots) {

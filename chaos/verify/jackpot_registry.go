@@ -26,7 +26,7 @@ type potView struct {
 	// accounts has every pot. The value is nil if only shards know it.
 	accounts map[wallet.PotID]*edgereelv1.JackpotAccount
 	counters map[wallet.PotID]map[uint32]potSums
-	// others holds what each shard knows to have gone into a pot from elsewhere, under cap rule 2.
+	// others holds what each shard knows to have gone into a pot from elsewhere, under cap rule 2 or 3.
 	others map[wallet.PotID]map[uint32]int64
 	// newest holds the replica that reported each shard's counters.
 	newest map[uint32]*replica

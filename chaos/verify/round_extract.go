@@ -184,6 +184,9 @@ func (x *extract) play(entry *edgereelv1.JournalEntry, o *wallet.Play) error {
 		Pool: pool.ID, CostMinor: res.CostMinor, Hit: hit, Roll: fmt.Sprint(o.Jackpot.Roll), Pending: hit != 0,
 		CapRule: pool.CapRule, CappedTier: o.Jackpot.Capped.Tier, DropsAtMinor: o.Jackpot.Capped.DropsAtMinor, PotMinor: res.PotMinor,
 	}
+	if pool.CapRule == wallet.CapRuleEqualShares {
+		x.round.Jackpot.MaxCostMinor = pool.MaxCostMinor()
+	}
 	for _, t := range pool.Tiers {
 		x.round.Jackpot.Tiers = append(x.round.Jackpot.Tiers, record.JackpotTier(t))
 	}

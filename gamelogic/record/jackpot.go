@@ -16,10 +16,14 @@ type Jackpot struct {
 	Pending    bool          `json:"pending"`     // the hit has not been decided yet
 	PrizeMinor int64         `json:"prize_minor"` // part of paid_minor, but not of win_minor
 
-	CapRule      uint8 `json:"cap_rule,omitempty"`       // 2 if the shard decides capped tiers
-	CappedTier   uint8 `json:"capped_tier,omitempty"`    // under that rule, the tier that the draw wins if its pot is large enough
+	CapRule      uint8 `json:"cap_rule,omitempty"`       // 2 or 3 if the shard decides capped tiers
+	CappedTier   uint8 `json:"capped_tier,omitempty"`    // under those rules, the tier that the draw wins if its pot is large enough
 	DropsAtMinor int64 `json:"drops_at_minor,omitempty"` // the least such pot
 	PotMinor     int64 `json:"pot_minor,omitempty"`      // the pot by which the ledger decided
+
+	// The next field also makes the verifiers of v0.6.0 say that they are too old to judge cap rule 3.
+
+	MaxCostMinor int64 `json:"max_cost_minor,omitempty"` // under cap rule 3, the most of a round's cost that counts
 }
 
 // JackpotTier holds the terms of one pot.

@@ -25,7 +25,7 @@ type Award struct {
 	FromMinor int64          `json:"from_minor,omitempty"`
 	ToMinor   int64          `json:"to_minor,omitempty"`
 	Number    uint64         `json:"number,omitempty"`
-	// Reading is set under cap rule 2.
+	// Reading is set since cap rule 2.
 	Reading wallet.PotReading `json:"reading,omitzero"`
 	// Undone marks a recent win that a restore has removed from its shard.
 	Undone bool `json:"undone,omitempty"`

@@ -51,7 +51,7 @@ type Pot struct {
 	Changes     []Change `json:"changes,omitempty"`
 	// ReconciledMinor is what UnpaidMinor was when the pool last took rounds.
 	ReconciledMinor int64 `json:"reconciled_minor,omitempty"`
-	// LeadMinor is how much more the wins under cap rule 2 have paid than the funds by which they
+	// LeadMinor is how much more the wins since cap rule 2 have paid than the funds by which they
 	// were decided. It counts towards the next win's chance, which keeps the mean odds.
 	LeadMinor int64 `json:"lead_minor,omitempty"`
 }
@@ -73,7 +73,7 @@ const (
 // FundMinor returns what the pot holds beyond its seed.
 func (p Pot) FundMinor() int64 { return p.Total.Minor - p.PaidMinor }
 
-// Reading returns what a shard needs to know about the pot under cap rule 2.
+// Reading returns what a shard needs to know about the pot since cap rule 2.
 func (p Pot) Reading(shard uint32) wallet.PotReading {
 	return wallet.PotReading{OthersMinor: p.Total.Minus(p.Readings[shard]).Minor, SpentMinor: p.PaidMinor - p.LeadMinor, Wins: p.Wins}
 }

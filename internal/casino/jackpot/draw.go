@@ -30,7 +30,7 @@ func Draw(pool *Pool, seed [32]byte, clientSeed string, nonce uint64, costMinor 
 	}
 	value, roll := randomValues(seed, clientSeed, nonce)
 	var draw wallet.JackpotDraw
-	if pool.CapRule == wallet.CapRuleShard {
+	if pool.ShardDecides() {
 		draw = pool.DrawAt(value, costMinor)
 	} else {
 		draw.Tier = pool.TierAt(value, costMinor)

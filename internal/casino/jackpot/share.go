@@ -24,6 +24,8 @@ func PeakShare(p *Pool) *big.Rat {
 		switch {
 		case t.CapMinor == 0:
 			sum.Add(sum, tierShare(t))
+		case p.CapRule == wallet.CapRuleEqualShares: // the cheapest round has about an equal share of the values
+			sum.Add(sum, big.NewRat(t.CapMinor, int64(len(p.Tiers))))
 		case p.CapRule == wallet.CapRuleShard: // the pot counts as at least one minor unit below its cap
 			sum.Add(sum, new(big.Rat).Mul(big.NewRat(t.CapMinor, 1), big.NewRat(t.RatePPM, million)))
 		default:

@@ -13,7 +13,7 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// CheckAward checks a payment against the terms and the roll of its claim, without cap rule 2. A
+// CheckAward checks a payment against the terms and the roll of its claim, if it has no reading. A
 // declined claim does not record the pot, so it is wrong only if even the seed alone would have dropped.
 func CheckAward(t wallet.JackpotTier, roll uint64, o *wallet.PayJackpot) error {
 	dropsAt := func(potMinor int64) bool {
@@ -23,7 +23,7 @@ func CheckAward(t wallet.JackpotTier, roll uint64, o *wallet.PayJackpot) error {
 	return checkPayment(t, o, dropsAt(t.SeedMinor), dropsAt(o.PrizeMinor()))
 }
 
-// CheckCappedAward checks a payment under cap rule 2, which its result says was decided by potMinor.
+// CheckCappedAward checks a payment under cap rule 2 or 3, which its result says was decided by potMinor.
 func CheckCappedAward(t wallet.JackpotTier, c wallet.CappedClaim, o *wallet.PayJackpot, potMinor int64) error {
 	if potMinor < t.SeedMinor || potMinor > c.PotMinor {
 		return fmt.Errorf("the jackpot claim was made at a pot of %d, and cannot be decided by one of %d", c.PotMinor, potMinor)
@@ -68,6 +68,8 @@ func redraw(r *record.Round) (result, detail string) {
 	switch {
 	case err != nil:
 		return Failed, err.Error()
+	case j.MaxCostMinor != 0 && j.MaxCostMinor != pool.MaxCostMinor():
+		return Failed, fmt.Sprintf("the jackpot's terms count a cost of up to %d, but the record says %d", pool.MaxCostMinor(), j.MaxCostMinor)
 	case j.Hit == 0 && j.PrizeMinor != 0:
 		return Failed, "the round has a jackpot prize without a hit"
 	case j.CappedTier != 0 && (j.PotMinor >= j.DropsAtMinor) != (j.Pending || j.PrizeMinor != 0):
@@ -121,7 +123,7 @@ func (a *audit) postPrize(o *wallet.PayJackpot, got, want *wallet.Result) error 
 	}
 	a.postWin(carry, wonBefore, got, want)
 	if a.potMinor == 0 {
-		return cmp.Or(require(o.Reading == wallet.PotReading{}, "only cap rule 2 has a reading"), CheckAward(a.tier, a.hit.Jackpot.Roll, o))
+		return cmp.Or(require(o.Reading == wallet.PotReading{}, "only cap rules 2 and 3 have a reading"), CheckAward(a.tier, a.hit.Jackpot.Roll, o))
 	}
 	want.PotMinor = got.PotMinor
 	return CheckCappedAward(a.tier, wallet.CappedClaim{DropsAtMinor: a.hit.Jackpot.Capped.DropsAtMinor, PotMinor: a.potMinor}, o, got.PotMinor)

@@ -64,7 +64,7 @@ type audit struct {
 	hit     *wallet.Play
 	tier    wallet.JackpotTier
 	jackpot wallet.JackpotResult
-	// potMinor is the pot by which the shard decided the draw under cap rule 2, or 0.
+	// potMinor is the pot by which the shard decided the draw since cap rule 2, or 0.
 	potMinor int64
 }
 

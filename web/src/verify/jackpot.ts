@@ -23,7 +23,8 @@ function decodeTerms(bytes: Uint8Array) {
     { length: Number(unsigned()) },
     () => [text(), amount(), amount(), amount(), amount()] as const,
   );
-  const shardDecides = bytes[at] === 2;
+  const equalShares = bytes[at] === 0x83;
+  const shardDecides = bytes[at] === 2 || equalShares;
   if (at + Number(shardDecides) !== bytes.length) throw new Error("the jackpot's terms are too long");
   const tiers = fields.map(([name, ratePPM, seedMinor, oddsMinor, capMinor]) => {
     const spanMinor = capMinor - seedMinor;
@@ -32,11 +33,11 @@ function decodeTerms(bytes: Uint8Array) {
     const weight = maxValue / (capMinor ? cappedOddsMinor : oddsMinor);
     return { pool, name, seedMinor, capMinor, spanMinor, growthMinor, weight };
   });
-  return { tiers, shardDecides };
+  return { tiers, shardDecides, equalShares };
 }
 
 /**
- * Returns the two random values, and the tier that they hit, if any. Under cap rule 2, a capped tier comes with
+ * Returns the two random values, and the tier that they hit, if any. Since cap rule 2, a capped tier comes with
  * the least pot that the round wins. It throws if the terms are malformed.
  */
 export async function drawJackpot(
@@ -51,22 +52,26 @@ export async function drawJackpot(
   const hmac = { name: "HMAC", hash: "SHA-256" };
   const key = await crypto.subtle.importKey("raw", Uint8Array.from(hexToBytes(seed)), hmac, false, ["sign"]);
   const random = new DataView(await crypto.subtle.sign("HMAC", key, Uint8Array.from(message)));
-  const [value, roll, { tiers, shardDecides }] = [random.getBigUint64(0), random.getBigUint64(8), decodeTerms(terms)];
+  const [value, roll] = [random.getBigUint64(0), random.getBigUint64(8)];
+  const { tiers, shardDecides, equalShares } = decodeTerms(terms);
   const allWeight = tiers.reduce((sum, { weight }) => sum + weight, 0n);
-  const maxCostMinor = maxValue / allWeight;
+  const maxCostMinor = equalShares && tiers.length > 1 ? (maxValue / allWeight + 1n) / 2n : maxValue / allWeight;
   const countedMinor = costMinor < maxCostMinor ? costMinor : maxCostMinor;
-  const cappedWeight = tiers.reduce((sum, { capMinor, weight }) => (capMinor ? sum + weight : sum), 0n);
+  const capped = tiers.filter(({ capMinor }) => capMinor);
+  const cappedWeight = capped.reduce((sum, { weight }) => sum + weight, 0n);
   let rest = value;
   for (const tier of tiers) {
     const byPot = shardDecides && tier.capMinor > 0n;
-    const share = byPot ? (maxValue - countedMinor * (allWeight - cappedWeight)) / cappedWeight : countedMinor;
-    if (rest >= share * tier.weight) {
-      rest -= share * tier.weight;
+    const share =
+      byPot && !equalShares ? (maxValue - countedMinor * (allWeight - cappedWeight)) / cappedWeight : countedMinor;
+    const spare = byPot && equalShares ? (maxValue - countedMinor * allWeight) / BigInt(capped.length) : 0n;
+    if (rest >= share * tier.weight + spare) {
+      rest -= share * tier.weight + spare;
       continue;
     }
     if (!byPot) return { value, roll, tier };
     const gapMinor = (countedMinor * tier.weight * tier.spanMinor) / (2n * (rest + 1n));
-    if (2n * share * gapMinor < tier.spanMinor * countedMinor) break;
+    if (!equalShares && 2n * share * gapMinor < tier.spanMinor * countedMinor) break;
     return { value, roll, tier, dropsAtMinor: gapMinor < tier.spanMinor ? tier.capMinor - gapMinor : tier.seedMinor };
   }
   return { value, roll };
