@@ -5,12 +5,15 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"regexp"
 	"strings"
 
 	"connectrpc.com/connect/v2"
 	"connectrpc.com/connect/v2/connectproto"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
+
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 )
 
 // StrictCodecs returns the server's codecs, which reject requests with unknown fields.
@@ -59,8 +62,14 @@ func (c strictJSON) UnmarshalRead(_ context.Context, src io.Reader, message any)
 		}
 		return &malformed{code: codeMalformed, text: text}
 	}
+	if req, ok := target.(*edgereelv1.SetBrandRequest); ok && req.GetJackpots() != nil && displayNameKey.Match(data) {
+		req.Jackpots.RemoveDisplayNames = true
+	}
 	return checkIntegers(data, target.ProtoReflect().Descriptor())
 }
+
+// displayNameKey finds a tier's display name even if it is empty, which the decoded message cannot show.
+var displayNameKey = regexp.MustCompile(`[{,]\s*"display(Name|_name)"\s*:`)
 
 type strictBinary struct{ *connectproto.BinaryCodec }
 

@@ -43,3 +43,18 @@ func FuzzStrictCodecs(f *testing.F) {
 		}
 	})
 }
+
+func TestStrictJSON_AnEmptyDisplayNameRemovesIt(t *testing.T) {
+	for body, want := range map[string]bool{
+		`{"jackpots":{"pools":[{"tiers":[{"name":"mini"}]}]}}`:                                    false,
+		`{"jackpots":{"pools":[{"tiers":[{"name":"mini", "display_name" : ""}]}]}}`:               true,
+		`{"jackpots":{"pools":[{"tiers":[{"displayName":""}]}]}}`:                                 true,
+		`{"reason":"{\"displayName\":1}","jackpots":{"pools":[{"name":"displayName","id":"a"}]}}`: false,
+	} {
+		var req edgereelv1.SetBrandRequest
+		err := api.StrictCodecs()[1].UnmarshalRead(t.Context(), bytes.NewReader([]byte(body)), &req)
+		if err != nil || req.GetJackpots().GetRemoveDisplayNames() != want {
+			t.Errorf("%s became {%v}: %v", body, &req, err)
+		}
+	}
+}

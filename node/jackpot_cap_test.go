@@ -15,6 +15,7 @@ import (
 	"github.com/edgereel/edgereel/internal/testkit/pools"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node"
+	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/transport/simnet"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -109,6 +110,65 @@ func TestJackpot_OnlyOneOfSimultaneousClaimsGetsAFullPot(t *testing.T) {
 		all.Wait()
 		if full.Load() != goldCapMinor {
 			c.Errorf("the full pot paid %d", full.Load())
+		}
+	})
+}
+
+// Under cap rule 2, the frequent tier would leave the full pot one round in 400. Under rule 3, the
+// chance that 100 rounds miss it is below 1e-20.
+func TestJackpot_AFullPotDropsBesideAFrequentTier(t *testing.T) {
+	withPots(t, threeRegions, func(c *potCluster) {
+		gold := cappedGold()
+		gold.Tiers[0].CapMinor = 40_000 + pools.SeedMinor
+		gold.Tiers = append(gold.Tiers, &edgereelv1.JackpotTier{Name: "mini", RatePpm: 10_000, SeedMinor: 1, CapMinor: 101})
+		c.setPools("acme", gold)
+		c.fund("acme", 40_000)
+		c.awaitKnown(40_000)
+		p := c.newPlayer("acme", "us-east", tableGame)
+		for range 100 {
+			if p.spin().GetJackpot().GetPrizeMinor() == gold.GetTiers()[0].GetCapMinor() {
+				return
+			}
+		}
+		c.Error("the full pot has not dropped")
+	})
+}
+
+func TestJackpot_DisplayNamesReachPlayersButNoJournal(t *testing.T) {
+	withPots(t, registryApart, func(c *potCluster) {
+		const name = "Glückstopf"
+		gold := certainGold()
+		gold.Tiers[0].DisplayName = name
+		c.setPools("acme", gold)
+		p := c.newPlayer("acme", "us-east", tableGame)
+		gold.Tiers[0].DisplayName, gold.Name = "", "Saved by v0.5.0"
+		c.setPools("acme", gold)
+		for _, c.via = range []int{0, 1, 2, brandEdge} {
+			c.until("the session's rules with the name", func() (any, bool) {
+				pool := p.read().GetSessions()[0].GetRules().GetJackpot().GetPool()
+				return pool, pool.GetName() == gold.GetName() && pool.GetTiers()[0].GetDisplayName() == name
+			})
+		}
+		profiles := 0
+		for _, n := range c.nodes {
+			for _, shard := range n.Shards() {
+				journal := n.Journal(shard)
+				if journal == nil {
+					continue
+				}
+				last, _ := journal.Last()
+				must(c.T, journal.Scan(1, last, func(r storage.Record) error {
+					if profile, err := wallet.DecodeOperator(r.Input); err == nil && len(profile.Jackpots()) > 0 {
+						if profiles++; wallet.VersionOf(profile) > 8 {
+							c.Errorf("a verifier of v0.5.0 cannot read record %d of shard %d: %+v", r.Seq, shard, profile.Settings)
+						}
+					}
+					return nil
+				}))
+			}
+		}
+		if profiles == 0 {
+			c.Error("no journal has the pool")
 		}
 	})
 }

@@ -121,6 +121,7 @@ func (n *Node) newLeaderService(r *replica.Replica, keyFiles leader.KeyFiles) (s
 		Backlogged: r.Group.Backlogged, MaxWait: func() time.Duration { return time.Duration(n.maxWait.Load()) },
 		Fetch: n.releases.Want, Times: n.times, Suspended: n.alarms.Suspended, ReplacedBy: n.fence.ReplacedBy,
 		DrawAlgorithm: n.draws.Known, Pots: n.pots, OnJackpotStep: n.opts.OnJackpotStep,
+		Registered:    func(operator string) *wallet.Operator { return n.registry.State().Operator(operator) },
 		GiveAway:      func() { n.wg.Go(func() { n.peers.TransferIfMissing(n.ctx, r, service.Overdue(), n.log) }) },
 		Owns:          func(slot int) bool { return n.router.Slots().Of(slot).ID == r.Shard },
 		OwnsDirectory: func(slot int) bool { return n.router.Slots().OfDirectory(slot).ID == r.Shard },

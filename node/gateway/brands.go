@@ -80,7 +80,7 @@ func (b brandService) install(ctx context.Context, committed brands.Committed) (
 	ctx, cancel := context.WithTimeout(ctx, syncTimeout)
 	defer cancel()
 	profile := committed.Profile
-	sync := &edgereelv1.SyncOperatorRequest{Operator: profile.Operator, Profile: wallet.EncodeOp(profile)}
+	sync := &edgereelv1.SyncOperatorRequest{Operator: profile.Operator, Profile: wallet.EncodeOp(profile.ForShards())}
 	responses, shards, errs := eachShard[edgereelv1.SyncOperatorResponse](ctx, &operators{b.Gateway}, sync)
 	res := &edgereelv1.SetBrandResponse{Brand: b.cfg.Brands.Message(profile), Warnings: committed.Warnings()}
 	var left []string

@@ -84,7 +84,7 @@ func (g *Gateway) stale(by *edgereelv1.Principal, text string) (*edgereelv1.Wall
 	if v.Seamless && by.GetWallet() != "" {
 		message.BalanceMinor = box.BalanceMinor
 	}
-	replica.View(func(sh *wallet.Shard) { brands.AddRules(sh, id, message.GetSessions()) })
+	replica.View(func(sh *wallet.Shard) { brands.AddRules(sh, id, message.GetSessions(), g.cfg.Brands.Registered) })
 	return message, &edgereelv1.Position{
 		Shard: shard.ID, Epoch: head.Epoch, ShardSeq: head.Seq, ShardHash: head.Hash.String(), WalletSeq: v.Seq,
 		ShardTimeMs: head.TimeMS, Node: g.cfg.Node,

@@ -1,6 +1,7 @@
 package leader
 
 import (
+	"bytes"
 	"context"
 
 	"google.golang.org/protobuf/proto"
@@ -25,7 +26,7 @@ func (s *Service) syncOperator(ctx context.Context, call *Call, req *edgereelv1.
 		}
 		head := sh.Head()
 		return &wallet.Result{Effect: wallet.Applied, Epoch: head.Epoch, Seq: head.Seq, Hash: head.Hash, TimeMS: head.TimeMS, Repeat: true}, nil
-	}, func() (wallet.Op, error) { return next, nil })
+	}, func() (wallet.Op, error) { return next.ForShards(), nil })
 	if err != nil {
 		return nil, err
 	}
@@ -35,10 +36,14 @@ func (s *Service) syncOperator(ctx context.Context, call *Call, req *edgereelv1.
 			response.Profile = wallet.EncodeOp(&held)
 		}
 	})
+	// A node of v0.6.0 sends display names, and expects them back.
+	if next != nil && bytes.Equal(response.GetProfile(), wallet.EncodeOp(next.ForShards())) {
+		response.Profile = req.GetProfile()
+	}
 	return response, nil
 }
 
 // addRules adds the current rules of their games to a wallet's sessions.
 func (s *Service) addRules(id wallet.ID, sessions ...*edgereelv1.Session) {
-	s.cfg.Group.View(func(sh *wallet.Shard) { brands.AddRules(sh, id, sessions) })
+	s.cfg.Group.View(func(sh *wallet.Shard) { brands.AddRules(sh, id, sessions, s.cfg.Registered) })
 }

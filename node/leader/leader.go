@@ -118,6 +118,9 @@ type Config struct {
 	// DrawAlgorithm returns the cluster's algorithm for new seeds, or 0 if it is not known yet. If it
 	// is nil, they get the newest one that the ledger version allows. It must not block.
 	DrawAlgorithm func() gamelogic.Algorithm
+	// Registered returns an operator's profile in the registry, or nil. Only that copy has the
+	// display names of jackpot tiers. Registered may be nil, and must not block.
+	Registered func(operator string) *wallet.Operator
 	// Times records evaluation latency per module.
 	Times *Times
 	// Owns reports whether a slot (a partition of the wallet IDs) belongs to this

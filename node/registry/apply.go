@@ -95,8 +95,7 @@ func (e *editing) apply() *Refusal {
 		e.keepsFirstDraws = false
 		return nil
 	case op.SwitchCaps != nil:
-		e.switchCaps()
-		return nil
+		return e.switchCaps(op.SwitchCaps)
 	case op.RaiseAlarm != nil:
 		return e.raiseAlarm(op.RaiseAlarm)
 	case op.ClearAlarm != nil:

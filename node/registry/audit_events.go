@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+
+	"github.com/edgereel/edgereel/wallet"
 )
 
 // Stored values of Event.Action.
@@ -45,8 +47,8 @@ func (e *editing) record(before *State) {
 		event.Action, event.About = actionKeyRevoked, op.RevokeKey.Studio+" "+op.RevokeKey.KeyID
 	case before.keepsFirstDraws && !e.keepsFirstDraws:
 		event.Action, event.About = "draw algorithm changed", "2"
-	case before.keepsFirstCaps && !e.keepsFirstCaps:
-		event.Action, event.About = "cap rule changed", "2"
+	case before.keepsFirstCaps && !e.keepsFirstCaps, op.SwitchCaps != nil && before.CapRule() == wallet.CapRuleShard && e.CapRule() > wallet.CapRuleShard:
+		event.Action, event.About = "cap rule changed", fmt.Sprint(e.CapRule())
 	case e.byToken != before.byToken:
 		event.Action, event.About = "approvals changed", "by-token"
 	default:

@@ -1,28 +1,47 @@
 package registry
 
 import (
+	"cmp"
+	"fmt"
 	"maps"
 	"slices"
 
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// SwitchCaps gives all present and future capped tiers cap rule 2. No operation undoes it.
-type SwitchCaps struct{}
+// SwitchCaps gives all present and future capped tiers a cap rule, unless the cluster has a later
+// one. No operation undoes it.
+type SwitchCaps struct {
+	// Rule is 3, or 0 for cap rule 2.
+	Rule uint8 `json:"rule,omitempty"`
+}
 
-// CapRule returns the rule of capped jackpot tiers. A cluster that ran v0.5.0 or older keeps rule 1
-// until [SwitchCaps], because the verifiers of those releases reject any other.
-func (s *State) CapRule() uint8 {
-	if s.keepsFirstCaps || s.rules < capRules && (s.rules > firstRules || s.foundedEarlier()) {
-		return 1
+func (op *SwitchCaps) rulesNeeded() int {
+	if op.Rule != 0 {
+		return equalShareRules
 	}
-	return wallet.CapRuleShard
+	return capRules
+}
+
+// CanSwitchCaps reports whether every voter of the registry can apply an operation.
+func (s *State) CanSwitchCaps(op *SwitchCaps) bool { return s.rules >= op.rulesNeeded() }
+
+// CapRule returns the rule of capped jackpot tiers. An upgraded cluster keeps its rule until
+// [SwitchCaps], because the verifiers of its earlier release know no later one.
+func (s *State) CapRule() uint8 {
+	switch {
+	case s.keepsFirstCaps || s.rules < capRules && (s.rules > firstRules || s.foundedEarlier()):
+		return 1
+	case s.keepsSecondCaps || s.rules == capRules:
+		return wallet.CapRuleShard
+	}
+	return wallet.CapRuleEqualShares
 }
 
 // SetCapRule gives a pool the cluster's rule. One without a cap needs none.
 func (s *State) SetCapRule(p *wallet.JackpotPool) {
-	if s.CapRule() == wallet.CapRuleShard && p.HasCap() {
-		p.CapRule = wallet.CapRuleShard
+	if rule := s.CapRule(); rule > 1 && p.HasCap() {
+		p.CapRule = max(p.CapRule, rule)
 	}
 }
 
@@ -33,16 +52,22 @@ func needsCapRules(claims []wallet.JackpotClaim) bool {
 	return len(claims) > 1 || len(claims) == 1 && claims[0].Capped != wallet.CappedClaim{}
 }
 
-// switchCaps revises the profiles that have cap rule 1. Their pots and terms stay as they are.
-func (e *editing) switchCaps() {
-	e.keepsFirstCaps, e.operators = false, maps.Clone(e.operators)
+// switchCaps revises the profiles that have an earlier rule. Their pots and tiers stay as they are.
+func (e *editing) switchCaps(op *SwitchCaps) *Refusal {
+	if op.Rule != 0 && op.Rule != wallet.CapRuleEqualShares {
+		return invalid("there is no cap rule %d to switch to", op.Rule)
+	}
+	rule := max(e.CapRule(), cmp.Or(op.Rule, wallet.CapRuleShard))
+	e.keepsFirstCaps, e.keepsSecondCaps = false, rule == wallet.CapRuleShard && e.rules >= equalShareRules
+	e.operators = maps.Clone(e.operators)
 	for name, profile := range e.operators {
-		if slices.ContainsFunc(profile.Jackpots(), func(p wallet.JackpotPool) bool { return p.HasCap() && p.CapRule == 0 }) {
+		if slices.ContainsFunc(profile.Jackpots(), func(p wallet.JackpotPool) bool { return p.HasCap() && p.CapRule < rule }) {
 			next := profile.WithPools(e.SetCapRule)
-			next.Meta = wallet.Meta{Actor: "registry", Reason: "the cluster has switched to cap rule 2"}
+			next.Meta = wallet.Meta{Actor: "registry", Reason: fmt.Sprint("the cluster has switched to cap rule ", rule)}
 			next.Settings.Revision++
 			next.Settings.ChangedAtMS = max(e.atMS, next.Settings.ChangedAtMS+1)
 			e.operators[name] = next
 		}
 	}
+	return nil
 }

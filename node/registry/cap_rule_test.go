@@ -1,7 +1,9 @@
 package registry
 
 import (
+	"bytes"
 	"fmt"
+	"slices"
 	"testing"
 
 	"github.com/edgereel/edgereel/wallet"
@@ -20,7 +22,7 @@ func TestCapRule_AnUpgradedClusterKeepsRule1UntilItSwitches(t *testing.T) {
 		}
 	}
 	if apply(Op{Version: capRules, Found: &Found{}}); s.CapRule() != 2 {
-		t.Errorf("a new cluster has cap rule %d", s.CapRule())
+		t.Errorf("a cluster that v0.6.0 founded has cap rule %d", s.CapRule())
 	}
 
 	s = NewState()
@@ -48,5 +50,64 @@ func TestCapRule_AnUpgradedClusterKeepsRule1UntilItSwitches(t *testing.T) {
 	sent, _ := s.forLearner(pinRules)
 	if old, err := Restore(sent); err != nil || wallet.VersionOf(old.Operator("capped")) != 8 {
 		t.Errorf("an edge of v0.5.0 could not read its copy: %v", err)
+	}
+}
+
+func TestCapRule_OnlyTheSwitchLeadsToRule3(t *testing.T) {
+	const activate = 0
+	for _, c := range []struct {
+		founded int
+		// steps are activations of the newest rules, and switches. want has the rule after each.
+		steps, want []uint8
+		logged      []string
+	}{
+		{newestRules, []uint8{activate, 2, 3}, []uint8{3, 3, 3}, nil},
+		{capRules, []uint8{activate, 2, activate, 3, 2, activate}, []uint8{2, 2, 2, 3, 3, 3}, []string{"3"}},
+		{capRules, []uint8{3}, []uint8{3}, []string{"3"}},
+		{pinRules, []uint8{activate, 2, activate, 3, 3}, []uint8{1, 2, 2, 3, 3}, []string{"2", "3"}},
+		{pinRules, []uint8{activate, 3, activate}, []uint8{1, 3, 3}, []string{"3"}},
+	} {
+		s := NewState()
+		apply := func(op Op) {
+			t.Helper()
+			op.ID, op.Person = fmt.Sprint(s.Seq()), "ann"
+			next, res := s.Apply(&op)
+			snapshot, _ := next.Snapshot()
+			var err error
+			if s, err = Restore(snapshot); err != nil || res.Refusal != nil {
+				t.Fatal(err, res.Refusal)
+			}
+			if op.Version < equalShareRules && bytes.Contains(snapshot, []byte("second_caps")) {
+				t.Errorf("v0.6.0 could not read %s", snapshot)
+			}
+		}
+		apply(Op{Version: c.founded, Found: &Found{}})
+		pool := wallet.JackpotPool{ID: "gold", Currency: "EUR", Games: []string{"lines"}, Tiers: []wallet.JackpotTier{{Name: "grand", RatePPM: 5000, SeedMinor: 100, CapMinor: 5000}}}
+		s.SetCapRule(&pool)
+		profile := &wallet.Operator{Operator: "acme", Settings: &wallet.OperatorSettings{Revision: 1, JackpotCluster: "c", Jackpots: []wallet.JackpotPool{pool}}}
+		apply(Op{Version: c.founded, PutOperator: &PutOperator{Profile: wallet.EncodeOp(profile), Summary: "test"}})
+		for i, step := range c.steps {
+			apply(map[uint8]Op{
+				activate: {Version: newestRules, Found: &Found{}},
+				2:        {Version: newestRules, SwitchCaps: &SwitchCaps{}},
+				3:        {Version: newestRules, SwitchCaps: &SwitchCaps{Rule: 3}},
+			}[step])
+			if inPool := max(s.Operator("acme").Jackpots()[0].CapRule, 1); s.CapRule() != c.want[i] || inPool != c.want[i] {
+				t.Errorf("%+v: after step %d, the cluster has rule %d, and the pool %d", c, i, s.CapRule(), inPool)
+			}
+			sent, _ := s.forLearner(capRules)
+			if old, err := Restore(sent); err != nil || old.rules != capRules || old.keepsSecondCaps || wallet.VersionOf(old.Operator("acme")) > 9 {
+				t.Errorf("%+v: an edge of v0.6.0 could not read %s: %v", c, sent, err)
+			}
+		}
+		var logged []string
+		for event := range s.Events(0) {
+			if event.Action == "cap rule changed" {
+				logged = append(logged, event.About)
+			}
+		}
+		if !slices.Equal(logged, c.logged) || s.Operator("acme").Revision() != uint64(1+len(logged)) {
+			t.Errorf("%+v: the audit log has %q, and the profile revision %d", c, logged, s.Operator("acme").Revision())
+		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/edgereel/edgereel/gamelogic"
+	"github.com/edgereel/edgereel/wallet"
 )
 
 const (
@@ -51,6 +52,9 @@ func (e *editing) activate(rules int) {
 	}
 	if rules >= capRules {
 		e.keepsFirstCaps = e.CapRule() == 1
+	}
+	if rules >= equalShareRules {
+		e.keepsSecondCaps = e.CapRule() == wallet.CapRuleShard
 	}
 	e.rules = max(e.rules, rules)
 }

@@ -140,7 +140,9 @@ func (op *Op) rulesNeeded() int {
 		return drawRules
 	case op.Revise != nil:
 		return revisionRules
-	case op.SwitchCaps != nil, op.AwardPot != nil && needsCapRules(op.AwardPot.Claims):
+	case op.SwitchCaps != nil:
+		return op.SwitchCaps.rulesNeeded()
+	case op.AwardPot != nil && needsCapRules(op.AwardPot.Claims):
 		return capRules
 	case op.PutLanguage != nil:
 		return languageRules

@@ -33,6 +33,8 @@ import (
 //
 // Rules 6 let a cluster that comes from rules 1 to 4 keep draw algorithm 1, and added revisions,
 // the profiles of ledger version 9, cap rule 2, awards for several claims at once, and language files.
+//
+// Rules 7 added cap rule 3 and the profiles of ledger version 10.
 const (
 	firstRules    = 1
 	actorRules    = 3
@@ -41,7 +43,9 @@ const (
 	drawRules     = 6
 	revisionRules = 6
 	capRules      = 6
-	newestRules   = 6
+
+	equalShareRules = 7
+	newestRules     = 7
 )
 
 // SupportedRules returns the newest version of the rules that this build can apply.

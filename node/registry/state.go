@@ -29,8 +29,8 @@ type State struct {
 	byToken bool
 	// keepsFirstDraws is true while an upgraded cluster keeps draw algorithm 1.
 	keepsFirstDraws bool
-	// keepsFirstCaps is true while it keeps cap rule 1.
-	keepsFirstCaps bool
+	// keepsFirstCaps is true while it keeps cap rule 1, and keepsSecondCaps while it keeps rule 2 under rules 7.
+	keepsFirstCaps, keepsSecondCaps bool
 	// operators is shared between states, so a change replaces the map.
 	operators map[string]*wallet.Operator
 	placement *placement.Placement
@@ -253,6 +253,8 @@ type document struct {
 	KeepsFirstCaps  bool `json:"keeps_first_caps,omitempty"`
 	// Languages requires rules 6.
 	Languages languageFiles `json:"languages,omitzero"`
+	// KeepsSecondCaps requires rules 7.
+	KeepsSecondCaps bool `json:"keeps_second_caps,omitempty"`
 }
 
 // Snapshot encodes the state. Equal states produce identical bytes.
@@ -263,7 +265,7 @@ func (s *State) Snapshot() ([]byte, error) {
 	}
 	doc.Log, doc.ByToken, doc.Operators = slices.Collect(s.Events(0)), s.byToken, s.encodeOperators()
 	doc.Reservations, doc.Pots, doc.KeepsFirstDraws, doc.KeepsFirstCaps = s.reservations, s.pots, s.keepsFirstDraws, s.keepsFirstCaps
-	doc.Languages = s.languages
+	doc.Languages, doc.KeepsSecondCaps = s.languages, s.keepsSecondCaps
 	b, err := json.Marshal(doc)
 	if err != nil {
 		return nil, fmt.Errorf("encode registry: %w", err)
@@ -276,6 +278,9 @@ func (s *State) Snapshot() ([]byte, error) {
 func (s *State) forLearner(rules uint32) ([]byte, error) {
 	c := *s
 	c.trust, c.log, c.reservations, c.pots = nil, auditLog{}, nil, Pots{}
+	if rules < equalShareRules {
+		c.rules, c.keepsSecondCaps, c.operators = min(c.rules, capRules), false, c.olderOperators((*wallet.Operator).AtVersion9)
+	}
 	if rules < languageRules {
 		c.languages = languageFiles{}
 	}
@@ -315,7 +320,7 @@ func Restore(b []byte) (*State, error) {
 	s.rules, s.seq, s.atMS, s.recent = max(doc.Rules, firstRules), doc.Seq, doc.AtMS, doc.Recent
 	s.trust, s.log, s.byToken = doc.Trust, s.log.with(doc.Log...), doc.ByToken
 	s.placement, s.reservations, s.pots, s.keepsFirstDraws, s.keepsFirstCaps = doc.Placement, doc.Reservations, doc.Pots, doc.KeepsFirstDraws, doc.KeepsFirstCaps
-	s.languages = doc.Languages
+	s.languages, s.keepsSecondCaps = doc.Languages, doc.KeepsSecondCaps
 	if err := cmp.Or(s.restoreOperators(doc.Operators), s.languages.check()); err != nil {
 		return nil, fmt.Errorf("read registry: %w", err)
 	}

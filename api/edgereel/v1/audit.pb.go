@@ -1655,8 +1655,10 @@ type StatusResponse struct {
 	// The draw algorithm of new seeds once the release is activated. It is 0 until the node has read
 	// the registry, and up to v0.5.0.
 	DrawAlgorithm uint32 `protobuf:"varint,31,opt,name=draw_algorithm,json=drawAlgorithm,proto3" json:"draw_algorithm,omitempty"`
-	// The rule that decides capped jackpot tiers. It is 0 in the same cases.
-	CapRule       uint32 `protobuf:"varint,32,opt,name=cap_rule,json=capRule,proto3" json:"cap_rule,omitempty"`
+	// The rule that decides capped jackpot tiers. It is 0 in the same cases, and 2 for any later rule too.
+	CapRule uint32 `protobuf:"varint,32,opt,name=cap_rule,json=capRule,proto3" json:"cap_rule,omitempty"`
+	// That rule if it is 3 or later, and otherwise 0.
+	LaterCapRule  uint32 `protobuf:"varint,36,opt,name=later_cap_rule,json=laterCapRule,proto3" json:"later_cap_rule,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1820,6 +1822,13 @@ func (x *StatusResponse) GetDrawAlgorithm() uint32 {
 func (x *StatusResponse) GetCapRule() uint32 {
 	if x != nil {
 		return x.CapRule
+	}
+	return 0
+}
+
+func (x *StatusResponse) GetLaterCapRule() uint32 {
+	if x != nil {
+		return x.LaterCapRule
 	}
 	return 0
 }
@@ -2860,7 +2869,7 @@ const file_edgereel_v1_audit_proto_rawDesc = "" +
 	"\x04node\x18\x01 \x01(\tR\x04node\"\x0f\n" +
 	"\rDrainResponse\"2\n" +
 	"\rStatusRequest\x12!\n" +
-	"\fwith_metrics\x18\x01 \x01(\bR\vwithMetrics\"\xbd\x05\n" +
+	"\fwith_metrics\x18\x01 \x01(\bR\vwithMetrics\"\xe3\x05\n" +
 	"\x0eStatusResponse\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x16\n" +
@@ -2881,7 +2890,8 @@ const file_edgereel_v1_audit_proto_rawDesc = "" +
 	"\x05links\x18\x19 \x03(\v2\x15.edgereel.v1.MeshLinkR\x05links\x12.\n" +
 	"\x13version_from_source\x18\x1e \x01(\bR\x11versionFromSource\x12%\n" +
 	"\x0edraw_algorithm\x18\x1f \x01(\rR\rdrawAlgorithm\x12\x19\n" +
-	"\bcap_rule\x18  \x01(\rR\acapRule\"\x83\x01\n" +
+	"\bcap_rule\x18  \x01(\rR\acapRule\x12$\n" +
+	"\x0elater_cap_rule\x18$ \x01(\rR\flaterCapRule\"\x83\x01\n" +
 	"\vNodeDigests\x12\x16\n" +
 	"\x06binary\x18\x01 \x01(\tR\x06binary\x12\x1a\n" +
 	"\bsettings\x18\x02 \x01(\tR\bsettings\x12$\n" +

@@ -217,7 +217,7 @@ type Jackpot struct {
 	MaxCostMinor int64 `protobuf:"varint,6,opt,name=max_cost_minor,json=maxCostMinor,proto3" json:"max_cost_minor,omitempty"`
 	// One for each tier, in the same order.
 	Pots []*JackpotPot `protobuf:"bytes,7,rep,name=pots,proto3" json:"pots,omitempty"`
-	// The rule that decides the capped tiers, which is 1 or 2. It is 0 if no tier has a cap, and up to v0.5.0.
+	// The rule that decides the capped tiers, which is 1, 2 or 3. It is 0 if no tier has a cap, and up to v0.5.0.
 	CapRule       uint32 `protobuf:"varint,8,opt,name=cap_rule,json=capRule,proto3" json:"cap_rule,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -730,7 +730,7 @@ type JackpotCounter struct {
 	PaidMinor     int64  `protobuf:"varint,3,opt,name=paid_minor,json=paidMinor,proto3" json:"paid_minor,omitempty"`
 	PaidToMinor   int64  `protobuf:"varint,4,opt,name=paid_to_minor,json=paidToMinor,proto3" json:"paid_to_minor,omitempty"`
 	WaitingClaims uint32 `protobuf:"varint,5,opt,name=waiting_claims,json=waitingClaims,proto3" json:"waiting_claims,omitempty"`
-	// What the shard knows to have gone into the pot from elsewhere. It is set only under cap rule 2.
+	// What the shard knows to have gone into the pot from elsewhere. It is set only under cap rules 2 and 3.
 	OthersMinor   *int64 `protobuf:"varint,6,opt,name=others_minor,json=othersMinor,proto3,oneof" json:"others_minor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1193,10 +1193,14 @@ func (x *JackpotChange) GetPaidMinor() int64 {
 }
 
 type JackpotPools struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Pools         []*JackpotPool         `protobuf:"bytes,1,rep,name=pools,proto3" json:"pools,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Pools []*JackpotPool         `protobuf:"bytes,1,rep,name=pools,proto3" json:"pools,omitempty"`
+	// If no tier has a display name, the tiers keep theirs, because programs of v0.5.0 do not know them.
+	// Set this to remove them instead. In JSON, an empty display_name implies it. Nodes up to v0.6.0
+	// always remove them, and refuse this field with unknown_field.
+	RemoveDisplayNames bool `protobuf:"varint,2,opt,name=remove_display_names,json=removeDisplayNames,proto3" json:"remove_display_names,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *JackpotPools) Reset() {
@@ -1234,6 +1238,13 @@ func (x *JackpotPools) GetPools() []*JackpotPool {
 		return x.Pools
 	}
 	return nil
+}
+
+func (x *JackpotPools) GetRemoveDisplayNames() bool {
+	if x != nil {
+		return x.RemoveDisplayNames
+	}
+	return false
 }
 
 var File_edgereel_v1_jackpot_proto protoreflect.FileDescriptor
@@ -1350,9 +1361,10 @@ const file_edgereel_v1_jackpot_proto_rawDesc = "" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x120\n" +
 	"\x05total\x18\x03 \x01(\v2\x1a.edgereel.v1.JackpotAmountR\x05total\x12\x1d\n" +
 	"\n" +
-	"paid_minor\x18\x04 \x01(\x03R\tpaidMinor\">\n" +
+	"paid_minor\x18\x04 \x01(\x03R\tpaidMinor\"p\n" +
 	"\fJackpotPools\x12.\n" +
-	"\x05pools\x18\x01 \x03(\v2\x18.edgereel.v1.JackpotPoolR\x05poolsB9Z7github.com/edgereel/edgereel/api/edgereel/v1;edgereelv1b\x06proto3"
+	"\x05pools\x18\x01 \x03(\v2\x18.edgereel.v1.JackpotPoolR\x05pools\x120\n" +
+	"\x14remove_display_names\x18\x02 \x01(\bR\x12removeDisplayNamesB9Z7github.com/edgereel/edgereel/api/edgereel/v1;edgereelv1b\x06proto3"
 
 var (
 	file_edgereel_v1_jackpot_proto_rawDescOnce sync.Once

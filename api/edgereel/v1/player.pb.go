@@ -795,7 +795,7 @@ type PlayResponse struct {
 	Jackpot *JackpotPrize `protobuf:"bytes,22,opt,name=jackpot,proto3" json:"jackpot,omitempty"`
 	// The encoded tiers that this step was drawn against, for verifiers; see wallet/FORMAT.md.
 	JackpotTerms []byte `protobuf:"bytes,23,opt,name=jackpot_terms,json=jackpotTerms,proto3" json:"jackpot_terms,omitempty"`
-	// Under cap rule 2, the amount by which the ledger decided a capped tier, for verifiers. It is 0
+	// Under cap rules 2 and 3, the amount by which the ledger decided a capped tier, for verifiers. It is 0
 	// if the draw could not win such a tier at any amount.
 	JackpotPotMinor int64 `protobuf:"varint,24,opt,name=jackpot_pot_minor,json=jackpotPotMinor,proto3" json:"jackpot_pot_minor,omitempty"`
 	unknownFields   protoimpl.UnknownFields

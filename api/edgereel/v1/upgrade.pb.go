@@ -28,7 +28,8 @@ type HoldRequest struct {
 	// If this is 2, the call leaves the hold alone, and switches an activated cluster to that draw
 	// algorithm permanently. Call a voter. Nodes up to v0.5.0 ignore it, so check their status afterwards.
 	DrawAlgorithm *uint32 `protobuf:"varint,2,opt,name=draw_algorithm,json=drawAlgorithm,proto3,oneof" json:"draw_algorithm,omitempty"`
-	// Like draw_algorithm, for the rule that decides capped jackpot tiers.
+	// Like draw_algorithm, for the rule that decides capped jackpot tiers, which can be 2 or 3. A cluster
+	// that has a later rule keeps it.
 	CapRule       *uint32 `protobuf:"varint,3,opt,name=cap_rule,json=capRule,proto3,oneof" json:"cap_rule,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -89,6 +89,13 @@ func terms(file *languages.File, local locale, pool *wallet.JackpotPool, currenc
 		add(texts["tier"].Fill(values{"tier": pool.DisplayName(tier.Name), "seed": money(tier.SeedMinor), "rate": rate}), []any{" "}, odds)
 	}
 	add(texts["chance"].Fill(values{"cost": money(pool.MaxCostMinor())}))
+	// These are texts of their own, so that a brand's earlier translation cannot hide them.
+	if pool.ShardDecides() {
+		add(texts["full_cost"].Fill(nil))
+	}
+	if pool.HasCap() && pool.CapRule != wallet.CapRuleEqualShares {
+		add(texts["full_slow"].Fill(nil))
+	}
 	if winners := texts["winners"].Fill(nil); pool.HasCap() {
 		add(winners, []any{" "}, texts["winners_capped"].Fill(nil))
 	} else {

@@ -44,6 +44,28 @@ func TestWithJackpot(t *testing.T) {
 	}
 }
 
+// The brand's file is from before these sentences existed.
+func TestWithJackpot_SaysWhatHappensAtTheCap(t *testing.T) {
+	file, _, err := languages.Parse(`{"language":"de","jackpot":{"capped":"Grenze {cap}, im Mittel je {odds}.","chance":"Proportional bis {cost}."}}`)
+	if err != nil {
+		t.Fatal(err)
+	}
+	capped, uncapped := wallet.JackpotTier{RatePPM: 5000, SeedMinor: 1000, CapMinor: 1500}, wallet.JackpotTier{RatePPM: 5000, SeedMinor: 1000, OddsMinor: 5000}
+	for _, test := range []struct {
+		tier                  wallet.JackpotTier
+		rule                  uint8
+		slow, disproportional bool
+	}{
+		{uncapped, 0, false, false}, {capped, 0, true, false}, {capped, wallet.CapRuleShard, true, true}, {capped, wallet.CapRuleEqualShares, false, true},
+	} {
+		pool := &wallet.JackpotPool{Tiers: []wallet.JackpotTier{test.tier}, CapRule: test.rule}
+		got, err := WithJackpot("", "de", languages.Supplied{"de": file.Pack()}, pool, wallet.Currency{Code: "EUR", Exponent: 2})
+		if err != nil || strings.Contains(got, "for many rounds") != test.slow || strings.Contains(got, "no better chance") != test.disproportional {
+			t.Errorf("%+v: %s: %v", test, got, err)
+		}
+	}
+}
+
 func TestLocale_MoneyIsExact(t *testing.T) {
 	for _, test := range []struct {
 		language string

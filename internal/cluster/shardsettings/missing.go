@@ -24,9 +24,10 @@ func Missing(sh *wallet.Shard, want Settings, meta wallet.Meta) ([]wallet.Op, er
 		ops = append(ops, &wallet.RequireTokens{Meta: meta})
 	}
 	for _, name := range slices.Sorted(maps.Keys(want.Operators)) {
-		if profile := *want.Operators[name]; lacksProfile(sh, &profile) {
+		if wanted := want.Operators[name]; lacksProfile(sh, wanted) {
+			profile := wanted.ForShards()
 			profile.Meta = cmp.Or(profile.Meta, meta)
-			ops = append(ops, &profile)
+			ops = append(ops, profile)
 		}
 	}
 	quarantines := missingQuarantines(sh, want)

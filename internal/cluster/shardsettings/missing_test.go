@@ -36,6 +36,16 @@ func supply(t *testing.T, sh *wallet.Shard, want shardsettings.Settings) int {
 	return len(ops)
 }
 
+// A shard that ran v0.6.0 can have them, and an added or restored shard copies its settings.
+func TestMissing_CopiesNoDisplayNames(t *testing.T) {
+	source, added := settingsOf(t, samplesettings.Shard(t, samplesettings.All()...)), samplesettings.Shard(t)
+	supply(t, added, source)
+	copied, _ := added.OperatorProfile("sample")
+	if before, after := source.Operators["sample"].Jackpots()[0], copied.Jackpots()[0]; before.DisplayNames == nil || after.DisplayNames != nil {
+		t.Errorf("%+v was copied as %+v", before, after)
+	}
+}
+
 func TestMissing_CopiesEverySetting(t *testing.T) {
 	for _, sample := range samplesettings.All() {
 		source := samplesettings.Shard(t, sample)

@@ -80,14 +80,14 @@ func operator() *wallet.Operator {
 		SeamlessCluster: "sample", JackpotCluster: "sample",
 		Jackpots: []wallet.JackpotPool{{ID: "gold", Name: "Gold", Currency: "EUR", Games: []string{"released"}, Paused: true, Tiers: []wallet.JackpotTier{
 			{Name: "mini", RatePPM: 1000, SeedMinor: 10, OddsMinor: 10_000}, {Name: "grand", RatePPM: 1000, SeedMinor: 100, CapMinor: 10_000},
-		}, CapRule: wallet.CapRuleShard, DisplayNames: []string{"Mini", "Grand"}}},
+		}, CapRule: wallet.CapRuleEqualShares, DisplayNames: []string{"Mini", "Grand"}}},
 	}}
 }
 
 func readOperator(sh *wallet.Shard) any {
 	profile, _ := sh.OperatorProfile("sample")
 	profile.Meta = wallet.Meta{}
-	return profile
+	return *profile.ForShards() // v0.6.0 stored display names too, which no copy gets
 }
 
 func build(digest byte) wallet.Build {

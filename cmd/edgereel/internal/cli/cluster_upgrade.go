@@ -161,7 +161,7 @@ type clusterActivate struct {
 	rollFlags
 	DryRun        bool    `help:"Only check that all nodes are healthy and run the same release."`
 	DrawAlgorithm *uint32 `help:"Also switch new seeds to this draw algorithm, which must be 2." placeholder:"N"`
-	CapRule       *uint32 `help:"Also switch capped jackpot tiers to this rule, which must be 2." placeholder:"N"`
+	CapRule       *uint32 `help:"Also switch capped jackpot tiers to this rule, which must be 2 or 3." placeholder:"N"`
 }
 
 // Help is shown by --help.
@@ -174,16 +174,17 @@ A cluster that comes from v0.4.0 keeps draw algorithm 1, with which the house co
 choose an outcome through the round number. Pass --draw-algorithm 2, now or later, once
 your auditors and players have verifiers of v0.5.0 or newer. This cannot be undone either.
 
-A cluster that comes from v0.5.0 or older keeps cap rule 1, under which a capped jackpot
-tier delays losing spins. Pass --cap-rule 2 once all verifiers are of v0.6.0 or newer.
-The pots keep their funds and terms. This is also permanent.
+An upgraded cluster keeps its rule for capped jackpot tiers. Under rules 1 and 2, a full
+pot can take thousands of rounds to drop, and rule 1 also delays losing spins. Pass
+--cap-rule 3 once all verifiers are of v0.7.0 or newer; those of v0.6.0 know rule 2. The
+pots keep their funds and mean odds. A cluster never returns to an earlier rule.
 
 Exit codes: 0 active, 1 rejected or timed out (run it again), 2 usage.
 
 Examples:
   edgereel cluster activate --dry-run
   edgereel cluster activate
-  edgereel cluster activate --draw-algorithm 2 --cap-rule 2`
+  edgereel cluster activate --draw-algorithm 2 --cap-rule 3`
 }
 
 // Run finalizes the upgrade.
@@ -191,8 +192,11 @@ func (c *clusterActivate) Run(ctx context.Context, std *streams) error {
 	if c.DrawAlgorithm != nil && *c.DrawAlgorithm != uint32(gamelogic.AlgorithmSeedsAndStep) {
 		return usage("--draw-algorithm must be 2; omit it to keep the cluster's algorithm")
 	}
-	if c.CapRule != nil && *c.CapRule != 2 {
-		return usage("--cap-rule must be 2; omit it to keep the cluster's rule")
+	var capRule uint32
+	if c.CapRule != nil {
+		if capRule = *c.CapRule; capRule != 2 && capRule != 3 {
+			return usage("--cap-rule must be 2 or 3; omit it to keep the cluster's rule")
+		}
 	}
 	r, done, err := c.roll(ctx, std, "", "", "")
 	if err != nil {
@@ -200,7 +204,7 @@ func (c *clusterActivate) Run(ctx context.Context, std *streams) error {
 	}
 	defer done()
 	if c.DrawAlgorithm != nil || c.CapRule != nil {
-		if err := r.CanSwitch(ctx); err != nil {
+		if err := r.CanSwitch(ctx, capRule); err != nil {
 			return err
 		}
 	}
@@ -213,7 +217,7 @@ func (c *clusterActivate) Run(ctx context.Context, std *streams) error {
 		err = r.SwitchDraws(ctx, *c.DrawAlgorithm)
 	}
 	if err == nil && c.CapRule != nil && !c.DryRun {
-		err = r.SwitchCaps(ctx, *c.CapRule)
+		capRule, err = r.SwitchCaps(ctx, capRule)
 	}
 	if err != nil {
 		return err
@@ -226,7 +230,7 @@ func (c *clusterActivate) Run(ctx context.Context, std *streams) error {
 		result += "New seeds use draw algorithm 2.\n"
 	}
 	if c.CapRule != nil {
-		result += "Capped jackpot tiers use cap rule 2.\n"
+		result += fmt.Sprintf("Capped jackpot tiers use cap rule %d.\n", capRule)
 	}
 	if c.DryRun {
 		result = checkedNodes(r) + " are healthy and run %s. Nothing was changed.\n"

@@ -216,6 +216,10 @@ func sendBrandChange(ctx context.Context, as *client.Operator, req *edgereelv1.S
 	rest.Operator, rest.Reason, rest.Jurisdiction, rest.MinCycleMs, rest.SecondApprover = "", "", nil, nil, nil
 	if proto.Size(rest) > 0 {
 		res, err := as.SetBrand(ctx, req)
+		if client.CodeOf(err) == "unknown_field" && req.GetJackpots().GetRemoveDisplayNames() { // v0.6.0 removes them anyway
+			req.Jackpots.RemoveDisplayNames = false
+			res, err = as.SetBrand(ctx, req)
+		}
 		if err == nil && len(res.GetBrand().GetCurrencies()) < len(req.GetCurrencies()) {
 			return nil, errors.New("the currency was not set, because the node is too old: upgrade every node, and run the command again")
 		}

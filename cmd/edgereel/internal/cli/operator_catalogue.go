@@ -100,6 +100,9 @@ func (s *catalogueSet) Run(ctx context.Context, std *streams) (err error) {
 		return err
 	}
 	req.Operator, req.IfRevision, req.Reason = s.Operator, s.IfRevision, s.Reason
+	if len(req.GetJackpots().GetPools()) > 0 {
+		req.Jackpots.RemoveDisplayNames = true // the file has every name that should remain
+	}
 	return s.setBrand(ctx, std, req, "updated the catalogue of")
 }
 

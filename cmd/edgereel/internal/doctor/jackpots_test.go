@@ -35,3 +35,19 @@ func TestJackpots(t *testing.T) {
 		}
 	}
 }
+
+func TestJackpots_RecommendsCapRule3IfAFullPotIsSlow(t *testing.T) {
+	one := []*edgereelv1.JackpotTier{{OddsMinor: 500}, {CapMinor: 500}}
+	two := []*edgereelv1.JackpotTier{{CapMinor: 500}, {CapMinor: 9000}}
+	for _, test := range []struct {
+		rule  uint32
+		tiers []*edgereelv1.JackpotTier
+		want  bool
+	}{{1, one, true}, {2, one, false}, {2, two, true}, {3, two, false}} {
+		c := &cluster{}
+		c.pools(&edgereelv1.ListJackpotsResponse{Jackpots: []*edgereelv1.Jackpot{{Status: "active", CapRule: test.rule, Pool: &edgereelv1.JackpotPool{Tiers: test.tiers}}}})
+		if strings.Contains(fmt.Sprint(c.found), "--cap-rule 3") != test.want {
+			t.Errorf("%+v: got %v", test, c.found)
+		}
+	}
+}

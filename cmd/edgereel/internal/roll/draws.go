@@ -6,14 +6,21 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/wallet"
 )
 
-// CanSwitch returns an error if a running node is too old for [Roll.SwitchDraws] and [Roll.SwitchCaps].
-func (r *Roll) CanSwitch(ctx context.Context) error {
+const firstWithCapRule3 = "0.7.0"
+
+// CanSwitch returns an error if a running node is too old for [Roll.SwitchDraws], or for
+// [Roll.SwitchCaps] with a rule, which may be 0.
+func (r *Roll) CanSwitch(ctx context.Context, capRule uint32) error {
 	all, _, err := r.awaitOneRelease(ctx)
 	for _, status := range all.view() {
 		if !status.GetVersionFromSource() {
 			return fmt.Errorf("nothing was changed, because %s runs v%s or older: upgrade the cluster, or omit --draw-algorithm and --cap-rule", status.GetNode(), lastRenumbered)
+		}
+		if capRule >= wallet.CapRuleEqualShares && precedes(status.GetVersion(), firstWithCapRule3) {
+			return fmt.Errorf("nothing was changed, because %s runs v%s, which lacks cap rule 3: upgrade the cluster first", status.GetNode(), status.GetVersion())
 		}
 	}
 	return err
@@ -24,9 +31,16 @@ func (r *Roll) SwitchDraws(ctx context.Context, algorithm uint32) error {
 	return r.switchTo(ctx, "draw algorithm", algorithm, (*edgereelv1.StatusResponse).GetDrawAlgorithm, Caller.SwitchDraws)
 }
 
-// SwitchCaps is like [Roll.SwitchDraws], for the rule that decides capped jackpot tiers.
-func (r *Roll) SwitchCaps(ctx context.Context, rule uint32) error {
-	return r.switchTo(ctx, "cap rule", rule, (*edgereelv1.StatusResponse).GetCapRule, Caller.SwitchCaps)
+// SwitchCaps is like [Roll.SwitchDraws], for the rule that decides capped jackpot tiers. It returns the
+// cluster's rule, which can be a later one.
+func (r *Roll) SwitchCaps(ctx context.Context, rule uint32) (inUse uint32, _ error) {
+	ruleOf := func(status *edgereelv1.StatusResponse) uint32 {
+		own := max(status.GetCapRule(), status.GetLaterCapRule())
+		inUse = max(inUse, own)
+		return own
+	}
+	err := r.switchTo(ctx, "cap rule", rule, ruleOf, Caller.SwitchCaps)
+	return inUse, err
 }
 
 func (r *Roll) switchTo(ctx context.Context, what string, to uint32, inUse func(*edgereelv1.StatusResponse) uint32, request func(Caller, context.Context, uint32) error) error {
@@ -37,7 +51,7 @@ func (r *Roll) switchTo(ctx context.Context, what string, to uint32, inUse func(
 			return err
 		}
 		for _, n := range all {
-			if asked && inUse(n.StatusResponse) == to || len(n.GetShards()) == 0 {
+			if asked && inUse(n.StatusResponse) >= to || len(n.GetShards()) == 0 {
 				continue
 			}
 			if err := request(n.caller, ctx, to); err != nil {

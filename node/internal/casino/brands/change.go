@@ -39,7 +39,7 @@ func AdminFields(req *edgereelv1.SetBrandRequest) []string {
 	return slices.DeleteFunc(changedFields(req), func(name string) bool { return slices.Contains(ownFields, name) })
 }
 
-// summary describes a request for the audit log. Each shard's journal has all the values.
+// summary describes a request for the audit log. Each shard's journal has all the other values.
 func summary(req *edgereelv1.SetBrandRequest, unpinned []string) string {
 	m, parts := req.ProtoReflect(), changedFields(req)
 	for i, name := range parts {
@@ -64,6 +64,13 @@ func summary(req *edgereelv1.SetBrandRequest, unpinned []string) string {
 	for _, pool := range req.GetJackpots().GetPools() {
 		if parts = append(parts, "pool="+pool.GetId()); pool.GetPaused() {
 			parts = append(parts, "(paused)")
+		}
+	}
+	for _, pool := range req.GetJackpots().GetPools() {
+		for _, tier := range pool.GetTiers() {
+			if name := tier.GetDisplayName(); name != "" {
+				parts = append(parts, fmt.Sprintf("%s/%s=%q", pool.GetId(), tier.GetName(), name))
+			}
 		}
 	}
 	text := cmp.Or(strings.Join(parts, " "), "no change")

@@ -31,6 +31,9 @@ func (s *Store) setJackpots(current, next *wallet.Operator, req *edgereelv1.SetB
 	if set.Jackpots = jackpot.PoolsFrom(req.GetJackpots().GetPools()); len(set.Jackpots) > 0 {
 		set.JackpotCluster = cmp.Or(set.JackpotCluster, s.Cluster)
 	}
+	if !req.GetJackpots().GetRemoveDisplayNames() {
+		set.Jackpots = keepDisplayNames(current, next).Jackpots()
+	}
 	for i := range set.Jackpots {
 		s.Registry.State().SetCapRule(&set.Jackpots[i])
 	}
@@ -163,6 +166,10 @@ func (s *Store) changeWarnings(current, next *wallet.Operator, req *edgereelv1.S
 			}
 		}
 	}
+	warnings = append(warnings, displayNameWarnings(current, next)...)
+	if req.GetJackpots() != nil && hasDisplayNames(next.Jackpots()) && !hasDisplayNames(jackpot.PoolsFrom(req.GetJackpots().GetPools())) {
+		warnings = append(warnings, "the tiers keep their display names, because the request has none: to remove them all, use the command of v0.7.0 or newer, or set remove_display_names")
+	}
 	switch {
 	case len(next.Jackpots()) == 0:
 	case next.JackpotsHeld(s.Cluster):
@@ -176,6 +183,10 @@ func (s *Store) changeWarnings(current, next *wallet.Operator, req *edgereelv1.S
 func poolWarnings(o *wallet.Operator, pool *wallet.JackpotPool, best modeReturn) (warnings []string) {
 	if best.rtp != nil && best.exceedsStake(jackpot.PeakShare(pool)) {
 		warnings = append(warnings, fmt.Sprintf("jackpot %s returns more than 100%% to a player who plays only while a pot is near its cap; other players' contributions pay for that", pool.ID))
+	}
+	uncapped := func(t wallet.JackpotTier) bool { return t.CapMinor == 0 }
+	if pool.CapRule == wallet.CapRuleShard && len(slices.DeleteFunc(slices.Clone(pool.Tiers), uncapped)) > 1 {
+		warnings = append(warnings, fmt.Sprintf("jackpot %s has several capped tiers, so a full pot can take thousands of rounds to drop until an administrator switches the cluster to cap rule 3", pool.ID))
 	}
 	exceedsMaxCost := false
 	for _, game := range pool.Games {

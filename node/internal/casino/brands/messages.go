@@ -9,10 +9,16 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// AddRules adds the current rules of their games to a wallet's sessions.
-func AddRules(shard *wallet.Shard, id wallet.ID, sessions []*edgereelv1.Session) {
+// AddRules adds the current rules of their games to a wallet's sessions. registered returns an
+// operator's profile in the registry or nil, and may itself be nil.
+func AddRules(shard *wallet.Shard, id wallet.ID, sessions []*edgereelv1.Session, registered func(operator string) *wallet.Operator) {
 	for _, session := range sessions {
 		r := shard.GameRules(id, session.GetGame())
+		if r.Pool != nil && registered != nil {
+			operator, _, _ := shard.Owner(id)
+			r.Pool = new(*r.Pool)
+			copyDisplayNames(r.Pool, registered(operator))
+		}
 		session.Rules = &edgereelv1.GameRules{
 			BetLevelsMinor: r.LevelsMinor, DefaultBetMinor: r.DefaultMinor, MinStakeMinor: r.MinStakeMinor, MaxStakeMinor: r.MaxStakeMinor,
 			MaxRoundCostMinor: r.MaxRoundCostMinor, Modes: r.Modes, MinCycleMs: r.MinCycleMS, RealityCheckIntervalMs: r.RealityCheckIntervalMS,

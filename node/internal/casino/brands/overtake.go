@@ -29,14 +29,14 @@ func isAhead(held, stored *wallet.Operator) bool {
 			return true
 		}
 	}
-	return held.Revision() > stored.Revision() || stored != nil && held.Revision() == stored.Revision() && !same(held, stored)
+	return held.Revision() > stored.Revision() || stored != nil && held.Revision() == stored.Revision() && !sameInShards(held, stored)
 }
 
 // overtake repairs a registry that has lost changes, which happens if it was restored from
 // an older backup than a shard. The profile that was changed last gets a revision above
 // both. If this node's copy of the registry is only lagging, the registry refuses that.
 func (s *Store) overtake(ctx context.Context, held, stored *wallet.Operator) error {
-	next := editable(held)
+	next := keepDisplayNames(stored, editable(held))
 	if stored != nil && stored.Settings.ChangedAtMS >= held.Settings.ChangedAtMS {
 		next = editable(stored)
 	}

@@ -3,7 +3,8 @@
 //
 // The registry is the source of truth. A change commits there with the next revision, and
 // each shard's leader copies it into the ledger, which enforces it. An operator from
-// node.yaml exists only in the shards until its first change. Language files stay in the registry.
+// node.yaml exists only in the shards until its first change. Language files and the display names
+// of jackpot tiers stay in the registry.
 package brands
 
 import (
@@ -19,6 +20,7 @@ import (
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/internal/cluster/shardsettings"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/registry"
@@ -117,7 +119,7 @@ func (c Committed) Warnings() []string {
 // it. If nothing was written, a later revision only shows that this node is lagging.
 func (c Committed) EnforcedBy(held *wallet.Operator) bool {
 	later := held.Revision() > c.Profile.Revision() && held.Settings.ChangedAtMS >= c.Profile.Settings.ChangedAtMS
-	return same(held, c.Profile) || later && !c.unchanged
+	return sameInShards(held, c.Profile) || later && !c.unchanged
 }
 
 // Commit stores a change in the registry and returns the resulting profile. A request that
@@ -154,7 +156,7 @@ func (s *Store) Commit(ctx context.Context, c Change) (_ Committed, err error) {
 			return Committed{}, err
 		}
 		unpinned := removedPins(cmp.Or(stored, inShards), next)
-		warnings = append(warnings, unpinWarnings(unpinned)...)
+		warnings = slices.Concat(warnings, unpinWarnings(unpinned), s.verifierWarnings(stored, next))
 		err = s.submit(ctx, c, registry.Op{
 			Person: c.Holder, Actor: c.Holder, Reason: printable(next.Reason),
 			PutOperator: &registry.PutOperator{Profile: wallet.EncodeOp(next), Replaces: stored.Revision(), Summary: summary(c.Request, unpinned)},
@@ -183,6 +185,16 @@ func (s *Store) checkVersion(profile *wallet.Operator) error {
 		return api.Refuse("not_activated", "these settings need ledger version %d", needed)
 	}
 	return nil
+}
+
+// verifierWarnings reports the first use of ledger version 8 in a cluster whose auditors may still use
+// v0.4.0. Shards decide by those settings, so they cannot stay out of the journals. stored may be nil.
+func (s *Store) verifierWarnings(stored, next *wallet.Operator) []string {
+	const version = 8
+	if s.Registry.State().DrawAlgorithm() != gamelogic.AlgorithmHMACChaCha20 || wallet.VersionOf(next) < version || stored != nil && wallet.VersionOf(stored) >= version {
+		return nil
+	}
+	return []string{"the verifiers of v0.4.0 cannot read jackpots, pins or game_switch_ms, so tell the cluster's auditors to use a later release"}
 }
 
 // submit commits an operation within the operator's quota.
@@ -238,6 +250,9 @@ func same(a, b *wallet.Operator) bool {
 	renamed.Meta = b.Meta
 	return bytes.Equal(wallet.EncodeOp(&renamed), wallet.EncodeOp(b))
 }
+
+// sameInShards is like [same], but ignores what a shard need not have.
+func sameInShards(a, b *wallet.Operator) bool { return same(a.ForShards(), b.ForShards()) }
 
 func printable(text string) string {
 	return strings.Join(strings.FieldsFunc(text, unicode.IsControl), " ")

@@ -7,6 +7,7 @@ import (
 	"github.com/edgereel/edgereel/internal/cluster/placement"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/gateway"
+	"github.com/edgereel/edgereel/wallet"
 )
 
 // Status returns this node's view of the cluster.
@@ -63,7 +64,10 @@ func (s *Service) Status(ctx context.Context, req *edgereelv1.StatusRequest) (*e
 	}
 	res.VersionFromSource, res.DrawAlgorithm = true, uint32(s.DrawAlgorithm())
 	if res.GetDrawAlgorithm() != 0 {
-		res.CapRule = uint32(s.Roster.Registry.State().CapRule())
+		// The command `cluster activate --cap-rule 2` of v0.6.0 waits for exactly that number.
+		if res.CapRule = uint32(s.Roster.Registry.State().CapRule()); res.GetCapRule() > wallet.CapRuleShard {
+			res.CapRule, res.LaterCapRule = wallet.CapRuleShard, res.GetCapRule()
+		}
 	}
 	res.ShardIds = shards.ServingIDs()
 	res.RevokedNodes = s.Keys.View().RevokedNodes()

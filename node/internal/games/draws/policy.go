@@ -77,15 +77,18 @@ func (p *Policy) Switch(ctx context.Context, algorithm uint32, actor string) err
 
 // SwitchCaps is like [Policy.Switch], for the rule of capped tiers.
 func (p *Policy) SwitchCaps(ctx context.Context, rule uint32, actor string) error {
-	if rule != wallet.CapRuleShard {
-		return api.Refuse("invalid", "a cluster can switch only to cap rule 2")
+	op, version := &registry.SwitchCaps{}, 9
+	if rule == wallet.CapRuleEqualShares {
+		op.Rule, version = wallet.CapRuleEqualShares, 10
+	} else if rule != wallet.CapRuleShard {
+		return api.Refuse("invalid", "a cluster can switch only to cap rule 2 or 3")
 	}
 	ctx, cancel := context.WithTimeout(ctx, switchTimeout)
 	defer cancel()
-	if p.registry.CatchUp(ctx); !p.registry.State().Activated() {
-		return api.Refuse("not_activated", "cap rule 2 needs ledger version 9")
+	if p.registry.CatchUp(ctx); !p.registry.State().CanSwitchCaps(op) {
+		return api.Refuse("not_activated", "cap rule %d needs ledger version %d", rule, version)
 	}
-	return p.submit(ctx, registry.Op{Person: actor, Actor: actor, SwitchCaps: &registry.SwitchCaps{}})
+	return p.submit(ctx, registry.Op{Person: actor, Actor: actor, SwitchCaps: op})
 }
 
 func (p *Policy) submit(ctx context.Context, op registry.Op) error {
