@@ -92,3 +92,56 @@ test("a jackpot is won in a supplied language, and no English is left", async (t
   await sees(second, file.errors.code_used);
   assert.deepEqual(await englishOn(second), []);
 });
+
+/** Returns the parts of an element's first line in the order in which they appear, from left to right. */
+const leftToRight = (element, parts) => {
+  const [node] = element.childNodes;
+  const left = (part) => {
+    const range = document.createRange();
+    range.setStart(node, node.data.indexOf(part));
+    range.setEnd(node, node.data.indexOf(part) + part.length);
+    return range.getBoundingClientRect().left;
+  };
+  return parts.toSorted((a, b) => left(a) - left(b));
+};
+
+/** Returns the labels that exceed their buttons, or whose buttons exceed the page. */
+const overflowing = (buttons) =>
+  buttons
+    .filter((b) => {
+      const { left, right } = b.getBoundingClientRect();
+      return b.scrollWidth > b.clientWidth || b.scrollHeight > b.clientHeight + 1 || left < 0 || right > innerWidth;
+    })
+    .map((b) => b.textContent);
+
+test("right-to-left sentences keep their order, and long labels fit their buttons", async (t) => {
+  const setBrand = (change) => operate("BrandService/SetBrand", { reason: "a test", ...change });
+  const files = [
+    { language: "ar", page: { spin: "تدوير", won: "ربحت {win}", withPrize: "{tier} {prize} جائزة" } },
+    { language: "de", page: { autoplay: "Automatikspiel", rules: "Spielregeln", history: "Spielverlaufsübersicht" } },
+  ];
+  for (const file of files) await setBrand({ languageJson: JSON.stringify(file) });
+  t.after(() => Promise.all(files.map(({ language }) => setBrand({ removeLanguage: language }))));
+  const pool = await certainPool(t, ["harbor-lines"], { displayName: "Königs" });
+  await pool.fill(550_000);
+  const [page, { launch }] = [await phone(t), await newCustomer()];
+
+  await page.goto(await launch("harbor-lines", { language: "ar" }));
+  await page.getByLabel("Stake").selectOption("100");
+  await spin(page);
+  const order = await page.locator(".with-prize").evaluate(leftToRight, ["Königs", "€", "جائزة"]);
+  assert.deepEqual(order, ["جائزة", "€", "Königs"]);
+  await inspect(page, "language-arabic");
+
+  await page.goto(await launch("ember-vault", { language: "de" }));
+  await button(page, "Automatikspiel").waitFor();
+  for (const size of [
+    { width: 320, height: 568 },
+    { width: 740, height: 360 },
+    { width: 390, height: 740 },
+  ]) {
+    await page.setViewportSize(size);
+    assert.deepEqual(await page.locator(".stage button:visible").evaluateAll(overflowing), [], `${size.width} px`);
+  }
+  await inspect(page, "language-german");
+});

@@ -385,7 +385,7 @@ test("the English file has the client's sentences", async () => {
 });
 
 test("each text comes from the first file that has it, with that file's plural rules", async (context) => {
-  globalThis.document = { documentElement: {} };
+  globalThis.document = { documentElement: { classList: { toggle() {} } } };
   context.after(() => delete globalThis.document);
   const { setLanguage, t, describeFailure } = await load("play/texts");
   setLanguage("ru-RU", [
@@ -398,4 +398,7 @@ test("each text comes from the first file that has it, with that file's plural r
   assert.match(describeFailure({ effect: "not_applied", code: "time_limit" }), /^You have reached/);
   setLanguage("id-ID");
   assert.deepEqual([t("spin"), document.documentElement.lang], ["Putar", "id"]);
+  setLanguage("ar", [{ language: "ar", page: { jackpotTier: "{tier} جائزة" } }]);
+  assert.equal(t("jackpotTier", { tier: "Mini" }), "\u200f\u2068Mini\u2069 جائزة");
+  assert.equal(t("won", { win: "5 €" }), "Won 5 €");
 });

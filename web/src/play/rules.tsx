@@ -6,7 +6,7 @@ import { useEffect, useState } from "preact/hooks";
 import { Icon } from "../screen/icon";
 import { type Roles, symbolsOf } from "../screen/symbols";
 import type { PlayState } from "./state";
-import { language, t } from "./texts";
+import { directed, language, t } from "./texts";
 
 interface Loaded {
   rules?: Rules | undefined;
@@ -75,7 +75,7 @@ export function RulesText({ game, jackpot, rules, roles, absence, stakeMinor, mo
         <div key={i} lang={language} dir="auto">
           <h3>{title}</h3>
           {paragraphs.map((text, n) => (
-            <p key={n}>{text}</p>
+            <p key={n}>{directed(text)}</p>
           ))}
         </div>
       ))}

@@ -25,6 +25,17 @@ export let language = "en";
 /** A text comes from the first of these files that has it, or else from the English one. */
 let files: LanguageFile[] = [];
 
+const rightToLeft = /[\p{sc=Arabic}\p{sc=Hebrew}\p{sc=Thaana}\p{sc=Syriac}\p{sc=Nko}\p{sc=Adlam}]/u;
+
+/** Reports whether most letters outside the placeholders are written from right to left. */
+function isRightToLeft(text: string): boolean {
+  const letters = rightToLeft.test(text) ? (text.replace(/\{\w+\}/g, "").match(/\p{L}/gu) ?? []) : [];
+  return 2 * letters.filter((letter) => rightToLeft.test(letter)).length > letters.length;
+}
+
+/** Marks a right-to-left text. Otherwise a Latin name at its start would decide its direction. */
+export const directed = (text: string): string => (isRightToLeft(text) ? `\u200f${text}` : text);
+
 /** `supplied` is what a node has returned for the language. */
 export function setLanguage(tag: string | null | undefined, supplied?: LanguageFile[]): void {
   try {
@@ -34,6 +45,7 @@ export function setLanguage(tag: string | null | undefined, supplied?: LanguageF
   }
   files = supplied ?? builtIn.filter((file) => file.language === new Intl.Locale(language).language);
   document.documentElement.lang = files[0]?.language ?? "en";
+  document.documentElement.classList.toggle("rtl", rightToLeft.test(JSON.stringify(files)));
 }
 
 export function t(key: TextKey, values: Record<string, string | number> = {}): string {
@@ -43,7 +55,11 @@ export function t(key: TextKey, values: Record<string, string | number> = {}): s
     typeof forms === "string"
       ? forms
       : (forms[new Intl.PluralRules(file?.language ?? "en").select(Number(values.count))] ?? forms.other);
-  return text.replace(/\{(\w+)\}/g, (_, name) => String(values[name]));
+  return directed(text).replace(/\{(\w+)\}/g, (_, name) => {
+    // An isolated value cannot change places with the words around it.
+    const value = String(values[name]);
+    return rightToLeft.test(text + value) ? `\u2068${value}\u2069` : value;
+  });
 }
 
 export const isTextKey = (key: string): key is TextKey => Object.hasOwn(englishPage, key);
@@ -52,7 +68,7 @@ export const sentences = (): typeof english =>
   Object.assign({}, english, ...files.map(({ errors }) => errors).reverse());
 
 export function describeFailure(failure: Failure, amounts?: ExplainOptions["amounts"]): string {
-  return explain(failure, { language, sentences: sentences(), amounts });
+  return directed(explain(failure, { language, sentences: sentences(), amounts }));
 }
 
 /** Formats a time in the device's time zone. */
