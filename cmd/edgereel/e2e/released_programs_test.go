@@ -64,10 +64,38 @@ func useProgramsAfterUpgrade(t *testing.T, r released.Release) {
 		h.expectLostPinsNamed()
 		h.switchDrawsBetweenRestores()
 	case released.V050:
+		h.nameTier(r.Program(t))
 		h.switchCapRule()
 	default:
 		h.bin = r.Program(t)
 		h.expectOutput(cappedTierName, "operator", "catalogue", "show", "demo")
+		h.switchToCapRule3(r.Program(t))
+	}
+}
+
+// nameTier checks that a binary without display names still verifies the ledger, and loses no name.
+func (h *hosts) nameTier(old string) {
+	own, saved := h.bin, filepath.Join(h.t.TempDir(), "catalogue.yaml")
+	h.setCappedPool(", display_name: " + cappedTierName)
+	h.bin = old
+	write(h.t, saved, []byte(h.ok(h.run("operator", "catalogue", "show", "demo"))))
+	h.ok(h.run("operator", "catalogue", "set", "demo", saved, "--reason", "unchanged"))
+	h.ok(h.run("ledger", "verify"))
+	h.bin = own
+	h.expectOutput(cappedTierName, "operator", "catalogue", "show", "demo")
+}
+
+// switchToCapRule3 checks that the rounds of rules 2 and 3 verify in one pot, and that a binary of
+// v0.6.0 accuses nobody.
+func (h *hosts) switchToCapRule3(old string) {
+	h.bin = program(h.t)
+	h.ok(h.run("cluster", "activate", "--cap-rule", "3"))
+	h.expectOutput("use cap rule 3", "cluster", "activate", "--cap-rule", "2")
+	h.playAndAudit(h.bin, 2)
+	h.bin = old
+	h.ok(h.run("cluster", "activate", "--cap-rule", "2"))
+	if res := h.run("ledger", "verify"); res.code != 11 || !strings.Contains(res.stdout+res.stderr, "too old to judge") {
+		h.t.Errorf("the verifier of v0.6.0 returns %+v", res)
 	}
 }
 

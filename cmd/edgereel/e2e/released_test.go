@@ -45,8 +45,9 @@ var adminActor = regexp.MustCompile(`\.(by|issuedBy|actor|person): "admin:demo" 
 // drawAlgorithm matches a corrected result: algorithm 1 let the house influence the draws.
 var drawAlgorithm = regexp.MustCompile(`\.algorithm: 2 in place of 1$`)
 
-// countedCost matches a corrected result: a capped tier limited a round's cost by the odds of a claim.
-var countedCost = regexp.MustCompile(`\.maxCostMinor: "4166" in place of "454"$|first 41\.66 EUR .* in place of .* first 4\.54 EUR `)
+// countedCost matches two corrected results: cap rule 1 limited a round's cost by the odds of a claim,
+// and rule 2 counted so much of it that the other tiers left a full pot no chance.
+var countedCost = regexp.MustCompile(`\.maxCostMinor: "2083" in place of "(454|4166)"$|first 20\.83 EUR .* in place of .* first 4\.54 EUR `)
 
 // TestReleased_Answers makes the calls of scripts and clients written for earlier
 // releases, and compares the responses with those that each release gave.
