@@ -69,11 +69,13 @@ func TestJackpot_DropsByItsCap(t *testing.T) {
 		p.wins(p.next(), goldCapMinor)
 		fundMinor, wins := int64(31), 1
 		for range 120 {
+			// A round is decided without its own contribution, but with that of a winner below the cap.
+			decidedMinor := pools.SeedMinor + fundMinor + int64(min(wins-1, 1))
 			fundMinor++
 			switch res := p.spin(); {
 			case res.GetJackpot().GetPrizeMinor() == pools.SeedMinor+fundMinor:
 				fundMinor, wins = 0, wins+1
-			case res.GetJackpot() != nil || res.GetRoundOpen() || fundMinor == 100 || res.GetJackpotPotMinor() != pools.SeedMinor+fundMinor:
+			case res.GetJackpot() != nil || res.GetRoundOpen() || fundMinor == 100 || res.GetJackpotPotMinor() != decidedMinor:
 				c.Fatalf("with %d in the pot, the round is {%v}", fundMinor, res)
 			}
 		}

@@ -95,8 +95,8 @@ test("a jackpot is won in a supplied language, and no English is left", async (t
 
 /** Returns the parts of an element's first line in the order in which they appear, from left to right. */
 const leftToRight = (element, parts) => {
-  const [node] = element.childNodes;
   const left = (part) => {
+    const node = [...element.childNodes].find(({ data }) => data?.includes(part));
     const range = document.createRange();
     range.setStart(node, node.data.indexOf(part));
     range.setEnd(node, node.data.indexOf(part) + part.length);
