@@ -21,16 +21,6 @@ func samples() []wallet.Op {
 	return slices.Concat(samplesV1(), samplesV2(), samplesV3(), samplesV5(), samplesV6(), samplesV7(), samplesSeamless(), samplesErasure(), samplesKeyFiles(), samplesV8(), samplesV9(), samplesV10())
 }
 
-// samplesV10 are operations with the parts that version 10 added.
-func samplesV10() []wallet.Op {
-	ops := samplesV9()
-	profile, play := ops[0].(*wallet.Operator), ops[1].(*wallet.Play)
-	pool := &profile.Settings.Jackpots[0]
-	pool.CapRule = wallet.CapRuleEqualShares
-	play.Jackpot.Terms = pool.Terms()
-	return []wallet.Op{profile, play}
-}
-
 // samplesV9 are operations with the parts that version 9 added.
 func samplesV9() []wallet.Op {
 	ops, pool, reading := samplesV8(), cappedPool(), wallet.PotReading{OthersMinor: 800, SpentMinor: 4, Wins: 1}

@@ -178,6 +178,16 @@ func TestJackpot_ADrawOfCapRule3HasItsOwnTag(t *testing.T) {
 	}
 }
 
+// samplesV10 are operations with the parts that version 10 added.
+func samplesV10() []wallet.Op {
+	ops := samplesV9()
+	profile, play := ops[0].(*wallet.Operator), ops[1].(*wallet.Play)
+	pool := &profile.Settings.Jackpots[0]
+	pool.CapRule = wallet.CapRuleEqualShares
+	play.Jackpot.Terms = pool.Terms()
+	return []wallet.Op{profile, play}
+}
+
 func TestGolden_V10(t *testing.T) {
 	goldenOps(t, "v10", samplesV10())
 	for _, op := range samplesV10() {

@@ -6,7 +6,6 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
-	"github.com/edgereel/edgereel/wallet"
 )
 
 const firstWithCapRule3 = "0.7.0"
@@ -19,7 +18,7 @@ func (r *Roll) CanSwitch(ctx context.Context, capRule uint32) error {
 		if !status.GetVersionFromSource() {
 			return fmt.Errorf("nothing was changed, because %s runs v%s or older: upgrade the cluster, or omit --draw-algorithm and --cap-rule", status.GetNode(), lastRenumbered)
 		}
-		if capRule >= wallet.CapRuleEqualShares && precedes(status.GetVersion(), firstWithCapRule3) {
+		if capRule >= 3 && precedes(status.GetVersion(), firstWithCapRule3) {
 			return fmt.Errorf("nothing was changed, because %s runs v%s, which lacks cap rule 3: upgrade the cluster first", status.GetNode(), status.GetVersion())
 		}
 	}
