@@ -6,11 +6,14 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // TestBacklog: a voter was away and has thousands of entries to get when the other
 // one is lost. The shard goes on as soon as it has them, not a few entries at a time.
 func TestBacklog(t *testing.T) {
+	tier.CI(t)
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 61)
 		timers := testTimers()

@@ -289,7 +289,10 @@ func (c *cluster) stalling(name string) storage.CommitFunc {
 // TestChaos_History has clients work while nodes crash, are cut off, restart in
 // order, have slow disks and bent clocks, and checks what they saw against each
 // other and against what the replicas hold.
-func TestChaos_History(t *testing.T) { histories(t, hostile, 1, 2, 3) }
+func TestChaos_History(t *testing.T) {
+	tier.CI(t)
+	histories(t, hostile, 1, 2, 3)
+}
 
 // TestChaos_Pipeline is the same over a wide area with more and busier clients,
 // so that leaders are lost with several entries in flight.

@@ -123,6 +123,7 @@ func TestGroup_HomeWithoutFlapping(t *testing.T) {
 // TestGroup_NoWayToADeadHome: who takes over from the home does not give
 // leadership back to it because the news of its death is late.
 func TestGroup_NoWayToADeadHome(t *testing.T) {
+	tier.CI(t)
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 283)
 		c.home, c.lateNews = "a", 3*time.Second

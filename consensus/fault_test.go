@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/internal/testkit/poll"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -66,6 +67,7 @@ func TestGroup_FsyncFails(t *testing.T) {
 // TestGroup_Stops: a replica that may not go on says so once, answers nothing
 // more, and lets another lead.
 func TestGroup_Stops(t *testing.T) {
+	tier.CI(t)
 	id := wallet.ID{1, 1}
 	for name, tc := range map[string]struct {
 		harm  func(t *testing.T, n *simNode)

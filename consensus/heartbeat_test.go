@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/edgereel/edgereel/consensus/internal/strictraft"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -19,6 +20,7 @@ import (
 // heartbeats first, while it makes an entry, because all other calls are slow. Whatever
 // becomes of that entry, all replicas hold the same.
 func TestHeartbeat_OvertakesTheVote(t *testing.T) {
+	tier.CI(t)
 	for seed := range uint64(6) {
 		synctest.Test(t, func(t *testing.T) {
 			c := newCluster(t, 1000+seed)

@@ -197,6 +197,7 @@ func TestGroup_FailoverBesideTheLeader(t *testing.T) {
 // A frozen leader, one behind a black hole and one cut off one way leave no
 // evidence: the timers decide, and what is acknowledged stays.
 func TestGroup_NoHintWithoutEvidence(t *testing.T) {
+	tier.CI(t)
 	for name, tc := range map[string]struct {
 		delay, worst time.Duration
 	}{

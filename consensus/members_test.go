@@ -16,6 +16,7 @@ import (
 
 	"github.com/edgereel/edgereel/consensus/internal/strictraft"
 	"github.com/edgereel/edgereel/internal/testkit/poll"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -134,6 +135,7 @@ func wantVoters(t *testing.T, c *cluster, want ...string) {
 
 // From three voters in three regions to five as 2+2+1, and back.
 func TestMembers_ThreeToFive(t *testing.T) {
+	tier.CI(t)
 	worked(t, 401, func(c *cluster) {
 		c.join("d")
 		c.admit("d")
@@ -175,6 +177,7 @@ func TestMembers_ExpelLeader(t *testing.T) {
 // A node loses its disk, is refused, taken out, and comes back under its name
 // with an empty one.
 func TestMembers_NewDiskUnderTheOldName(t *testing.T) {
+	tier.CI(t)
 	worked(t, 403, func(c *cluster) {
 		victim := c.other(c.leader("").name).name
 		settle(2 * time.Second)

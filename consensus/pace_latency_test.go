@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/transport/simnet"
 )
 
@@ -50,6 +51,7 @@ func medianCommit(leader *simNode, first, count int, perSecond float64) time.Dur
 // The medians without slots were measured with slot returning 0. They exceed the round trip under
 // load, because only four requests to a follower are in flight.
 func TestPaceLatency_SlotsAddAtMostFivePercent(t *testing.T) {
+	tier.CI(t)
 	const ms = time.Millisecond
 	for _, test := range []struct {
 		rtt          time.Duration

@@ -9,11 +9,13 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/internal/testkit/poll"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // TestPipeline_GoesOnAfterARefusal: a follower that says no to entries now and then, while
 // many are on their way, gets them all the same, and its leader can stop.
 func TestPipeline_GoesOnAfterARefusal(t *testing.T) {
+	tier.CI(t)
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 3300)
 		c.detour = &detour{refuses: "c"}

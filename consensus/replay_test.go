@@ -31,6 +31,7 @@ func longLog(t *testing.T, cores *Cores) (*cluster, wallet.ID) {
 }
 
 func TestReplay_WaitsForACoreButCountsTowardTheQuorum(t *testing.T) {
+	tier.CI(t)
 	synctest.Test(t, func(t *testing.T) {
 		c, id := longLog(t, NewCores(2))
 		c.crash("c", 0)
@@ -88,6 +89,7 @@ func TestReplay_ReadyVoterWinsTheElection(t *testing.T) {
 }
 
 func TestReplay_NewLeaderStopsWaiting(t *testing.T) {
+	tier.CI(t)
 	synctest.Test(t, func(t *testing.T) {
 		c, id := longLog(t, NewCores(2))
 		c.crash("c", 0)
@@ -103,6 +105,7 @@ func TestReplay_NewLeaderStopsWaiting(t *testing.T) {
 }
 
 func TestReplay_SnapshotIsNoBacklog(t *testing.T) {
+	tier.CI(t)
 	synctest.Test(t, func(t *testing.T) {
 		c, id := longLog(t, NewCores(2))
 		c.agree()

@@ -47,6 +47,7 @@ func installingHome(t *testing.T, seed uint64, takes time.Duration) (c *cluster,
 // TestTransfer_HomeInstalls: a shard whose home takes in a snapshot for minutes answers
 // all that time, and its leadership goes home afterwards.
 func TestTransfer_HomeInstalls(t *testing.T) {
+	tier.CI(t)
 	synctest.Test(t, func(t *testing.T) {
 		c, leader := installingHome(t, 901, 2*time.Minute)
 		term := leader.group.raft.CurrentTerm()
@@ -73,6 +74,7 @@ func (n *simNode) groupNow() time.Time {
 // TestTransfer_HomeReplays: a home that has the log, but needs a minute to apply it after
 // its restart, leads only afterwards. Players would wait for it.
 func TestTransfer_HomeReplays(t *testing.T) {
+	tier.CI(t)
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 902)
 		c.home = "c"
@@ -176,6 +178,7 @@ func TestTransfer_NobodyStands(t *testing.T) {
 }
 
 func TestTransfer_HomeLoadsGames(t *testing.T) {
+	tier.CI(t)
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 902)
 		c.home = "a"

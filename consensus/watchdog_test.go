@@ -12,6 +12,7 @@ import (
 
 	"github.com/edgereel/edgereel/consensus/internal/strictraft"
 	"github.com/edgereel/edgereel/internal/testkit/poll"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -69,6 +70,7 @@ func (c *cluster) write(id wallet.ID, until <-chan struct{}) (longest time.Durat
 // A leader whose disk becomes slow gives its office to a voter whose disk is
 // well, and nothing that was acknowledged is lost.
 func TestWatch_SlowDisk(t *testing.T) {
+	tier.CI(t)
 	for name, kind := range map[string]storage.LogKind{"bolt": storage.LogBolt, "segments": storage.LogSegments} {
 		t.Run(name, func(t *testing.T) { losesOffice(t, kind) })
 	}
@@ -212,6 +214,7 @@ func TestWatch_SharedStoragePauses(t *testing.T) {
 // A leader whose disk is slow for a moment finds no better one. It gives its office away
 // the next time, when there is one.
 func TestWatch_BetterDiskLater(t *testing.T) {
+	tier.CI(t)
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 262)
 		c.fault = c.stalling

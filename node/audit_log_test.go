@@ -15,11 +15,13 @@ import (
 	"github.com/edgereel/edgereel/api/token"
 	"github.com/edgereel/edgereel/internal/testkit/nodes"
 	"github.com/edgereel/edgereel/internal/testkit/poll"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/internal/recovery/datadir"
 )
 
 // The registry's only voter fails, while the shard keeps its quorum.
 func TestAuditLog_RepairsWorkWithoutTheRegistry(t *testing.T) {
+	tier.CI(t)
 	withPods(t, 3, func(t *testing.T, p *pods) {
 		lost := p.configs[2].Node
 		for i := range 3 {

@@ -137,6 +137,7 @@ func askedInVain(t *testing.T, c *cluster, p player, deposit func() error) {
 // Disks that fill up fill evenly. A node is replaced all the same: the others have little
 // room, but they are up.
 func TestNode_ReplacedWhileDisksAreShort(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	loopback.Simulate(t, func(t *testing.T) {
 		c := newCluster(t)

@@ -10,11 +10,13 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/internal/testkit/poll"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/transport/simnet"
 )
 
 func TestEligibility_PeersCountAnUnreachableAddress(t *testing.T) {
+	tier.CI(t)
 	withPods(t, 3, func(t *testing.T, p *pods) {
 		series := regexp.MustCompile(`edgereel_peer_address_failures_total\{peer="` + p.configs[2].Node + `"\} \d+`)
 		scrape := func() string {
@@ -36,6 +38,7 @@ func TestEligibility_PeersCountAnUnreachableAddress(t *testing.T) {
 }
 
 func TestEligibility_DrainSkipsTheUnreachableVoter(t *testing.T) {
+	tier.CI(t)
 	for offset := 1; offset <= 2; offset++ {
 		withPods(t, 3, func(t *testing.T, p *pods) {
 			p.start(t, 0, 1, 2)

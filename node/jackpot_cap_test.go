@@ -298,6 +298,7 @@ func TestJackpot_ANewTierWaitsForEveryShard(t *testing.T) {
 
 // The registry's leader waits for the silent voter, which makes the count slower than other calls.
 func TestJackpot_TiersChangeWhileADistantRegionIsSilent(t *testing.T) {
+	tier.CI(t)
 	withPots(t, threeRegions, func(c *potCluster) {
 		c.spreadOut()
 		leader := slices.IndexFunc(c.nodes[:], func(n *node.Node) bool { return n.Registry().Leads() })

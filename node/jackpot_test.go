@@ -197,6 +197,7 @@ func TestJackpot_OnlyWinnersWaitForTheRegistry(t *testing.T) {
 }
 
 func TestJackpot_ARestartDoesNotMakeOldPotsFresh(t *testing.T) {
+	tier.CI(t)
 	withPots(t, threeRegions, func(c *potCluster) {
 		c.setPools("acme", certainGold())
 		c.fund("acme", 5000)

@@ -7,11 +7,13 @@ import (
 
 	"github.com/edgereel/edgereel/internal/cluster/reach"
 	"github.com/edgereel/edgereel/internal/testkit/loopback"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/transport"
 )
 
 // Nodes that run call a host back on which none does.
 func TestNode_CallsBack(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	loopback.Simulate(t, func(t *testing.T) {
 		c := newCluster(t)

@@ -173,6 +173,7 @@ func TestReleases(t *testing.T) {
 // TestReleases_Learned: nodes without a vote in the registry learn it, change it
 // and have the shards they lead follow.
 func TestReleases_Learned(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	if testing.Short() {
 		t.Skip("starts three nodes")

@@ -18,6 +18,7 @@ import (
 	"github.com/edgereel/edgereel/internal/testkit/loopback"
 	"github.com/edgereel/edgereel/internal/testkit/nodes"
 	"github.com/edgereel/edgereel/internal/testkit/poll"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/storage"
@@ -85,6 +86,7 @@ func (l *loner) free(t *testing.T) {
 
 // TestStart_MeshByName: the address book may name hosts, this node's own among them.
 func TestStart_MeshByName(t *testing.T) {
+	tier.CI(t)
 	l := newLoner(t)
 	cfg := l.cfg
 	_, port, err := net.SplitHostPort(cfg.Peers[0].Mesh)

@@ -235,6 +235,7 @@ func TestRejoin_RemovedWhileCatchingUp(t *testing.T) {
 
 // A copy that a majority has outvoted becomes a new cluster only on a person's word.
 func TestRecover_Outvoted(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	loopback.Simulate(t, func(t *testing.T) {
 		c := newOutvotedCluster(t)

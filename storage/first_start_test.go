@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/storage/internal/disk"
 	"github.com/edgereel/edgereel/storage/memfs"
 )
@@ -33,6 +34,7 @@ func (p *pausedFolder) List() ([]string, error) {
 // TestOpen_TwoFirstStarts: two processes begin on one new folder. The one that comes
 // later is refused, and what the other has voted stays.
 func TestOpen_TwoFirstStarts(t *testing.T) {
+	tier.CI(t)
 	for _, kind := range []LogKind{LogBolt, LogSegments} {
 		t.Run(kind.String(), func(t *testing.T) {
 			cfg := Config{Dir: t.TempDir(), Cluster: "c", Node: "n", Log: kind}

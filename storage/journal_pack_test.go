@@ -197,6 +197,7 @@ func packOnce(j *Journal) error {
 }
 
 func TestJournal_PowerLossDuringPacking(t *testing.T) {
+	tier.CI(t)
 	chain, files := ledgerRecords(PackSegments+2), memfs.New()
 	cfg := memoryConfig(nil)
 	cfg.FS, cfg.SegmentRecords = files, 1

@@ -16,6 +16,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/transport/simnet"
 )
 
@@ -129,6 +130,7 @@ func TestPublic_HTTP3AndHTTP2(t *testing.T) {
 }
 
 func TestHTTPClient_FallsBackAndRemembers(t *testing.T) {
+	tier.CI(t)
 	ca := newTestCA(t, "test")
 	// UDP of this port is nobody's: QUIC does not get through.
 	silent, tcp := publicPair(t)
@@ -169,6 +171,7 @@ func TestHTTPClient_FallsBackAndRemembers(t *testing.T) {
 // A player behind a firewall that drops UDP still learns which node is near, and no
 // request waits for QUIC after that.
 func TestHTTPClient_ProbesOverTCP(t *testing.T) {
+	tier.CI(t)
 	ca := newTestCA(t, "test")
 	silent, tcp := publicPair(t)
 	defer silent.Close()
@@ -206,6 +209,7 @@ func (s slowLine) Write(b []byte) (int, error) {
 }
 
 func TestHTTPClient_Unsent(t *testing.T) {
+	tier.CI(t)
 	ca := newTestCA(t, "test")
 	udp, tcp := publicPair(t)
 	addr := udp.LocalAddr().String()

@@ -225,6 +225,7 @@ func (l *raftLink) versionOne() {
 }
 
 func TestRaftTransfer_SlowerThanEveryTimeout(t *testing.T) {
+	tier.CI(t)
 	for _, released := range []bool{false, true} {
 		onRaftLink(t, 1, thinLink, func(t *testing.T, l *raftLink) {
 			leader, data := l.group(1), make([]byte, 9e6)

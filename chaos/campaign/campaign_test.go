@@ -92,6 +92,7 @@ func TestRun_Short(t *testing.T) {
 // TestRun_Pieces: shards pass, a piece that nobody can make is an error of its
 // own, and a process that dies is a violation; each leaves the others alone.
 func TestRun_Pieces(t *testing.T) {
+	tier.CI(t)
 	virtual := tier.Small(time.Minute, 4*time.Minute)
 	cfg := campaign.Config{Parallel: 2, Command: piece, Pieces: []campaign.Piece{
 		{Stack: campaign.Shards, Seed: 9, Virtual: virtual},

@@ -100,6 +100,7 @@ func TestShards_HourOfFaults(t *testing.T) {
 // TestShards_Crowded has many clients that hardly think, so that several entries
 // are in flight whenever something goes wrong, and faults that come thick.
 func TestShards_Crowded(t *testing.T) {
+	tier.CI(t)
 	for _, seed := range seeds(t, 50, 1) {
 		passes(t, shardsim.Config{
 			Seed: seed, Duration: tier.Small(15*time.Second, time.Minute), Think: 100 * time.Millisecond, Wallets: 8, Dense: true,

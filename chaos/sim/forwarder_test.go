@@ -46,6 +46,7 @@ func TestDeadForwarder_StalledPlayIsAViolation(t *testing.T) {
 }
 
 func TestDeadForwarder_LeadsNothingUntilItReturns(t *testing.T) {
+	tier.CI(t)
 	withCluster(t, func(t *testing.T, c forwarded) {
 		target := c.registryLeader()
 		c.moveTo(t, target)

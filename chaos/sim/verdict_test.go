@@ -72,6 +72,7 @@ func TestVerdict_SeesAlteredHistory(t *testing.T) {
 // TestRun_TooRough claims that half of all calls were refused: nothing wrong may
 // be left in what was acknowledged, and still the run has shown too little.
 func TestRun_TooRough(t *testing.T) {
+	tier.CI(t)
 	result := bubble(t, sim.Config{Seed: 5, Players: 3, History: func(records []history.Record) {
 		for i := range records {
 			if i%2 == 0 && records[i].Mutating() {
@@ -118,6 +119,7 @@ func TestWatchdog(t *testing.T) {
 
 // A bubble that computes without end is told too, but only after ten limits.
 func TestWatchdog_Computing(t *testing.T) {
+	tier.CI(t)
 	const limit = 100 * time.Millisecond
 	var told atomic.Bool
 	began := time.Now()

@@ -18,6 +18,7 @@ import (
 	"github.com/edgereel/edgereel/internal/proofs/fairness"
 	"github.com/edgereel/edgereel/internal/proofs/tree"
 	"github.com/edgereel/edgereel/internal/testkit/memjournal"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/audit"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/wallet"
@@ -232,6 +233,7 @@ func (c *casino) playAtRandom(random *rand.Rand, id, other wallet.ID, actions in
 }
 
 func TestRound_LinksFindWhatAScanFinds(t *testing.T) {
+	tier.CI(t)
 	for version := uint8(5); version <= wallet.Version; version++ {
 		c := newCasino(t, version)
 		id, other := c.open("acme", 1), c.open("rival", 2)

@@ -10,6 +10,7 @@ import (
 	"github.com/edgereel/edgereel/api"
 	"github.com/edgereel/edgereel/chaos/history"
 	"github.com/edgereel/edgereel/games"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -91,6 +92,7 @@ func TestLedger_HistoryWithoutWalletAccess(t *testing.T) {
 }
 
 func TestLedger_NodesThatDoNotAnswer(t *testing.T) {
+	tier.CI(t)
 	w := played(t)
 	w.down["us"] = true
 	r, err := w.verify()
@@ -113,6 +115,7 @@ func TestLedger_NodesThatDoNotAnswer(t *testing.T) {
 // TestLedger_ReplicaBehind must not take what a replica has not heard of yet
 // for lost, nor a verdict from replicas that are all behind.
 func TestLedger_ReplicaBehind(t *testing.T) {
+	tier.CI(t)
 	w := played(t)
 	late := &copyOf{shard: wallet.New(), records: slices.Clone(w.copies["ap"].records[:6])}
 	w.copies["ap"] = replayed(t, late)

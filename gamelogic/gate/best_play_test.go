@@ -60,6 +60,7 @@ func TestCheck_FindsAnEdgeInRareAndUnequalWins(t *testing.T) {
 
 // The game returns 0.45 to a blind player and 0.9 to one who subtracts the digits that it shows.
 func TestMeasure_BestPlay(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	opening := tiny.Join(tiny.Store(1000, tiny.Draw(3)), showing(hides(tiny.Draw(3)), `[#,"######",#]`, tiny.Load(1000),
 		tiny.Draw(9), tiny.Draw(9), tiny.Draw(9), tiny.Draw(9), tiny.Draw(9), tiny.Draw(9), remainder(tiny.Add(tiny.Load(1000), tiny.Kept()), 3)))

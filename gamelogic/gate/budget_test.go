@@ -42,6 +42,7 @@ func twoModes(second []byte) trial {
 }
 
 func TestCheck_SpentBudgetNeedsReview(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	cfg := twoModes(coinToss).settings(t)
 	virtualCPU(&cfg)
@@ -80,6 +81,7 @@ func TestCheck_EstimateComesFirst(t *testing.T) {
 }
 
 func TestCheck_WrongModeFailsEarly(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	r := twoModes(tiny.Join(screen, tiny.Close(percent(55)))).check(t)
 	fails(t, r, "simulated-rtp", `mode "calm"`)

@@ -79,6 +79,7 @@ func TestCheck_Passes(t *testing.T) {
 
 // The same question has the same answer, however many workers play.
 func TestCheck_SameReport(t *testing.T) {
+	tier.CI(t)
 	var first []byte
 	for _, workers := range []int{1, 3} {
 		r := check(t, coin().Build(), coinPAR, func(c *gate.Config) { c.Workers, c.Rounds = workers, 200_000 })

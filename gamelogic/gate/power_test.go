@@ -54,6 +54,7 @@ func (g modelGame) check(t *testing.T, random *rand.Rand) *Report {
 }
 
 func TestLong_StoppingRuleHasItsStatedPower(t *testing.T) {
+	tier.CI(t)
 	checks := tier.Size(500, 5000)
 	for name, c := range map[string]struct {
 		modelGame

@@ -8,6 +8,7 @@ import (
 
 	"github.com/edgereel/edgereel/gamelogic/gate"
 	"github.com/edgereel/edgereel/gamelogic/internal/tiny"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // closeShowing closes a round with a win of some stakes and a presentation.
@@ -27,6 +28,7 @@ func withPresentation(step []byte, stateBytes int, presentation string) []byte {
 }
 
 func TestCheck_ShownWins(t *testing.T) {
+	tier.CI(t)
 	shows := func(stakes int32, win string) []byte {
 		return closeShowing(stakes, `{"v":1,"grid":[[7]],"win":`+win+`}`)
 	}

@@ -189,6 +189,7 @@ func TestCheck_Behaviour(t *testing.T) {
 
 // A strategy that is not a function of the state, and one that cannot be played.
 func TestCheck_Advice(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	picks := tiny.If(tiny.Load(tiny.StateLength),
 		tiny.If(tiny.Equal(tiny.Load(tiny.State), tiny.I32(5)), tiny.If(tiny.Equal(tiny.Load(tiny.Action), tiny.I32(2)), tiny.Close(tiny.Draw(2)), tiny.I32(-4)), tiny.I32(-3)),

@@ -9,6 +9,7 @@ import (
 	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/gamelogic/gate"
 	"github.com/edgereel/edgereel/gamelogic/internal/tiny"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // rareTrap opens with one of 50 states. In state 7, one choice traps on one draw of the given bound.
@@ -24,6 +25,7 @@ func rareTrap(choice, bound int32) *tiny.Game {
 }
 
 func TestCheck_RepeatsTheFailingRound(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	badAdvice := rareTrap(2, 1)
 	badAdvice.Advise = tiny.If(tiny.Equal(tiny.Load(tiny.State), tiny.I32(7)), tiny.Trap(), tiny.I32(2))

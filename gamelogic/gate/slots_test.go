@@ -13,6 +13,7 @@ import (
 
 // The prizes come once in five million rounds, so only enumeration finds the difference.
 func TestCheck_RarePrizeDependsOnStake(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	realStake := tiny.Join(tiny.I32(16), []byte{0x29, 3, 0, 0x42, 0xe4, 0, 0x5a}) // 100 or more
 	spin := func(rare []byte, wins int32) []byte {

@@ -143,6 +143,7 @@ func TestCheck_DeclaredStrategyOutsideTheSheetFails(t *testing.T) {
 
 // A gamble that keeps 96% on each of seven rungs has a known RTP.
 func TestCheck_StrategyEstimateIsUnbiased(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	r := choices(offerGamble, pays(0), doubles(percent(48)), `,"rtp_worst":"0.6763"`).check(t)
 	if !r.Passed() || len(r.Modes[0].Strategies()) != 2 {
@@ -156,6 +157,7 @@ func TestCheck_StrategyEstimateIsUnbiased(t *testing.T) {
 }
 
 func TestCheck_RefusedChoiceIsSkipped(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	if r := choices(offerPick, picked(pays(2), tiny.I32(-1)), pays(0), fair).check(t); !r.Passed() {
 		t.Errorf("%s: %+v", r.Verdict, r.Checks)

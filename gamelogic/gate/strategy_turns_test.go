@@ -9,6 +9,7 @@ import (
 	"github.com/edgereel/edgereel/gamelogic/gate"
 	"github.com/edgereel/edgereel/gamelogic/internal/tiny"
 	"github.com/edgereel/edgereel/gamelogic/proof"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // modeProgress is part of a mode's checkpoint.
@@ -53,6 +54,7 @@ func TestCheck_SolvesASituationOnce(t *testing.T) {
 }
 
 func TestCheck_SampledMovesWaitForTheDeclaredRTP(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	cfg := threePicks(hides(tiny.I32(0)), tiny.Join(uncountable, pays(2)), fair).settings(t)
 	cfg.Rounds = 4 * proof.BlockRounds

@@ -46,6 +46,7 @@ func TestLongCheck_OneGenerousMoveFails(t *testing.T) {
 }
 
 func TestCheck_OmittedOptimalIsTheDeclaredRTP(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	fails(t, run(t, studioGame(t, "offer", "0.1")), "par-rtp-optimal", "RTP of 0.975000000000")
 	sampled := studioGame(t, "offer", "0.03")
@@ -65,6 +66,7 @@ func TestCheck_SmallProvedExcessWarns(t *testing.T) {
 }
 
 func TestCheck_LastOfManyChoicesFails(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	r := run(t, studioGame(t, "board", "0.1"))
 	fails(t, r, "player-edge", "gain most are pick 299 after")

@@ -148,6 +148,7 @@ func reportJSON(t *testing.T, cfg gate.Config) []byte {
 
 // The bonus pays 0.4 of the RTP, but only about 50 of the allowed rounds reach it.
 func TestCheck_TooFewOpeningsNeedReview(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	pick := tiny.Join(uncountable, picked(pays(80), pays(2)))
 	spin := tiny.If(oneIn(200), hides(tiny.I32(0)), pays(0))

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/tetratelabs/wazero"
+
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // countingRounds gives a module with a loop of few rounds, which the code around it pays for.
@@ -40,7 +42,7 @@ func lost(t *testing.T, wasm []byte, limits Limits) (lost int64, version int) {
 func TestRewrite_SmallScopesInRounds(t *testing.T) {
 	r := rand.New(rand.NewPCG(2, 3))
 	short, other := 0, 0
-	for i := range 300 {
+	for i := range tier.Small(60, 300) {
 		limits := DefaultLimits()
 		rounds, nops := 1+r.IntN(4), 150+r.IntN(150)
 		if i%2 == 1 {

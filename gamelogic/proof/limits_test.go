@@ -7,6 +7,7 @@ import (
 
 	"github.com/edgereel/edgereel/gamelogic/internal/tiny"
 	"github.com/edgereel/edgereel/gamelogic/proof"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // onePick opens in the given state, and then offers one pick.
@@ -24,6 +25,7 @@ func TestExact_RefusesTooManyMoves(t *testing.T) {
 }
 
 func TestExact_SizeOfAnAbandonedWalkIgnoresWorkers(t *testing.T) {
+	tier.CI(t)
 	m := loadTiny(t, onePick(tiny.Draw(300_000), 0))
 	var sizes [2]proof.Size
 	for i, workers := range []int{1, 3} {

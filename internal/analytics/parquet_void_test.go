@@ -10,10 +10,12 @@ import (
 
 	"github.com/edgereel/edgereel/internal/analytics"
 	"github.com/edgereel/edgereel/internal/analytics/parquetsink"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // The sink dies at each step of voiding, and a second restore then keeps more of the same files.
 func TestParquet_InterruptedVoidingDuplicatesNothing(t *testing.T) {
+	tier.CI(t)
 	for name, test := range map[string]struct {
 		kept, files     int
 		merged, setBack bool

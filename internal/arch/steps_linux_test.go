@@ -25,6 +25,7 @@ run_step() { echo "ran $1"; [ "$1" != two ] || eval "$SECOND"; true; }
 main "$@"`
 
 func TestSteps_Resume(t *testing.T) {
+	tier.CI(t)
 	if _, err := exec.LookPath("git"); err != nil {
 		t.Skip(err)
 	}

@@ -7,6 +7,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/internal/testkit/oneshard"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/leader"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/wallet"
@@ -108,6 +109,7 @@ func (a *aged) costs(t *testing.T) map[string][3]float64 {
 }
 
 func TestStatement_CostOfTenTimesTheHistory(t *testing.T) {
+	tier.CI(t)
 	young, old := newAged(t, 14), newAged(t, 140)
 	before, after := young.costs(t), old.costs(t)
 	for name := range before {

@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/membership"
 	"github.com/edgereel/edgereel/transport/simnet"
 )
@@ -32,6 +33,7 @@ func (l *logLines) take() (lines []string) {
 }
 
 func TestSim_LostProbesAreHarmless(t *testing.T) {
+	tier.CI(t)
 	for _, path := range []simnet.Path{
 		{Delay: 105 * time.Millisecond, Jitter: 5 * time.Millisecond, Loss: 0.001},
 		{Delay: 150 * time.Millisecond, Jitter: 5 * time.Millisecond, Loss: 0.02},

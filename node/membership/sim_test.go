@@ -55,7 +55,7 @@ func simulatedNetwork(t *testing.T, seed uint64, path simnet.Path) (*simnet.Netw
 // In virtual time the promise can be tested to the millisecond: on a LAN a
 // dead node is known everywhere within 5 s.
 func TestSim_DeathWithinFiveSeconds(t *testing.T) {
-	for seed := range tier.Small[uint64](2, 10) {
+	for seed := range tier.Small[uint64](1, 10) {
 		synctest.Test(t, func(t *testing.T) {
 			network, _, nodes := simulated(t, seed, simnet.Path{Delay: 500 * time.Microsecond, Jitter: 200 * time.Microsecond, Loss: 0.001})
 			// Let the cluster settle, so that the death falls anywhere in a turn.
@@ -89,6 +89,7 @@ func TestSim_DeathWithinFiveSeconds(t *testing.T) {
 
 // Members on other continents are as alive as near ones, and as surely dead.
 func TestSim_FarMembers(t *testing.T) {
+	tier.CI(t)
 	for _, trip := range []time.Duration{200 * time.Millisecond, 300 * time.Millisecond, 400 * time.Millisecond} {
 		synctest.Test(t, func(t *testing.T) {
 			network, _, nodes := simulated(t, 1, simnet.Path{Delay: trip / 2, Jitter: 5 * time.Millisecond})

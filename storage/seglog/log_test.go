@@ -14,6 +14,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/storage/internal/disk"
 	"github.com/edgereel/edgereel/storage/memfs"
 )
@@ -222,7 +223,7 @@ func TestOpen_RefusesDamage(t *testing.T) {
 			refused("without "+name, func(fs *memfs.FS) { fs.Drop(name) })
 		}
 		used := usedBytes(t, fs.Bytes(name)[:size])
-		for range 300 {
+		for range tier.Small(60, 300) {
 			at := used[r.IntN(len(used))]
 			refused(fmt.Sprintf("bit flipped at %d of %s", at, name), func(fs *memfs.FS) { fs.Bytes(name)[at] ^= 1 << r.IntN(8) })
 		}

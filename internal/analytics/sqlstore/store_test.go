@@ -19,7 +19,10 @@ import (
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
-func TestSQLite(t *testing.T) { testStore(t, newSQLite) }
+func TestSQLite(t *testing.T) {
+	tier.CI(t)
+	testStore(t, newSQLite)
+}
 
 func TestPostgres(t *testing.T) {
 	tier.CI(t)

@@ -57,6 +57,7 @@ func playPool(t *testing.T, pool *jackpot.Pool, stakes [3]int64, rounds int) [][
 
 // Only the long tier plays all ten million.
 func TestTenMillionRounds(t *testing.T) {
+	tier.CI(t)
 	pool := &jackpot.Pool{ID: "gold", Tiers: []jackpot.Tier{
 		{Name: "open", RatePPM: 10_000, SeedMinor: 200, OddsMinor: 40_000},
 		{Name: "capped", RatePPM: 10_000, SeedMinor: 300, CapMinor: 1500},

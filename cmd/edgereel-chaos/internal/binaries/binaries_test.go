@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // directoryWith returns a new directory with the given executable files.
@@ -34,6 +36,7 @@ func smallClone(t *testing.T, expression string) string {
 }
 
 func TestFind(t *testing.T) {
+	tier.CI(t)
 	const script = "#!/bin/sh\necho installed\n"
 	installed := directoryWith(t, map[string]string{"edgereel": script, "edgereel-faults": script})
 	withGo := installed + string(os.PathListSeparator) + os.Getenv("PATH")

@@ -83,6 +83,7 @@ func TestBench_Usage(t *testing.T) {
 }
 
 func TestBenchConsensus_Smoke(t *testing.T) {
+	tier.CI(t)
 	loopback.Simulate(t, func(t *testing.T) {
 		var out, progress strings.Builder
 		code := Main(loopback.Context(t), []string{"bench", "consensus", "--clients", "4", "--seconds", "0.2", "--json", "--data", t.TempDir()}, nil, &out, &progress)
@@ -102,6 +103,7 @@ func TestBenchConsensus_Smoke(t *testing.T) {
 }
 
 func TestBench_RefusesNonsense(t *testing.T) {
+	tier.CI(t)
 	for _, args := range []string{
 		"consensus --clients 0", "consensus --shards 0", "consensus --seconds 0", "consensus --seconds 999999",
 		"consensus --store paper", "consensus --rtt -1", "consensus --rtt 9999",

@@ -5,9 +5,11 @@ import (
 	"testing"
 
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/completion"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 func TestCompletion_Candidates(t *testing.T) {
+	tier.CI(t)
 	for typed, want := range map[string]string{
 		"ga":                                  "words games", // gate-child is hidden
 		"studio keys ":                        "words new add revoke list",

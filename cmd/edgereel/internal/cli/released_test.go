@@ -97,6 +97,7 @@ var renamedCommands = []struct{ former, current, args string }{
 // Both names must select the same command with the same values, which gives them the same
 // JSON and exit codes. The end-to-end tests run the former names against clusters.
 func TestReleased_FormerNames(t *testing.T) {
+	tier.CI(t)
 	for _, r := range renamedCommands {
 		var selected []any
 		for _, name := range []string{r.former, r.current} {

@@ -17,6 +17,7 @@ import (
 
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/studio"
 	"github.com/edgereel/edgereel/internal/testkit/poll"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 func tryOutputs() map[string]any {
@@ -99,6 +100,7 @@ func TestTry_JSON(t *testing.T) {
 
 // A changed module is played with the draws that were on the screen before.
 func TestTry_Watch(t *testing.T) {
+	tier.CI(t)
 	dir := t.TempDir()
 	module, source := filepath.Join(dir, "game.wasm"), filepath.Join(dir, "source")
 	put := func(variant string) {
@@ -162,6 +164,7 @@ func TestTry_Watch(t *testing.T) {
 
 // A project is built first, and again when it is watched.
 func TestTry_Project(t *testing.T) {
+	tier.CI(t)
 	for _, tool := range []string{"clang", "wasm-ld"} {
 		if _, err := exec.LookPath(tool); err != nil {
 			t.Skipf("no compiler for C: %v", err)

@@ -19,6 +19,7 @@ import (
 	"github.com/alecthomas/kong"
 
 	"github.com/edgereel/edgereel/internal/testkit/inputs"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // named finds a command line in a text. It ends with its line, its quotation or its
@@ -32,6 +33,7 @@ var notCommands = regexp.MustCompile(`^(identity|player lookup|session seed|stat
 // TestTexts_NameCommands: a message, a help text or a page that names a command names one
 // that exists, with flags that it has.
 func TestTexts_NameCommands(t *testing.T) {
+	tier.CI(t)
 	model := newCommandLine()
 	found := 0
 	check := func(at, text string) {

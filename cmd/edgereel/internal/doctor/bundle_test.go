@@ -5,10 +5,12 @@ import (
 	"testing"
 
 	"github.com/edgereel/edgereel/internal/testkit/loopback"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // The CPU profiler does not work in virtual time. The end-to-end tests cover it.
 func TestSupportBundle_OnlyAdministratorsGetProfiles(t *testing.T) {
+	tier.CI(t)
 	loopback.Simulate(t, func(t *testing.T) {
 		c := startCluster(t, threeRegions, "eu-edge")
 		bundle := func() string {

@@ -17,6 +17,7 @@ import (
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/admin"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/finding"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 var names = []string{"eu", "us", "ap"}
@@ -243,6 +244,7 @@ func TestDiagnose_AnEdgeMayStopButMustRespondWhileItRuns(t *testing.T) {
 
 // A process that is gone, one that stands still and one of another cluster are told apart.
 func TestWhySilent(t *testing.T) {
+	tier.CI(t)
 	listen := func() net.Listener {
 		l, err := net.Listen("tcp", "127.0.0.1:0")
 		if err != nil {

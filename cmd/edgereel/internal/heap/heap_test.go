@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/heap"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 func goal() uint64 {
@@ -17,6 +18,7 @@ func goal() uint64 {
 
 // TestRoom: the collector waits for longer while there is room, and only then.
 func TestRoom(t *testing.T) {
+	tier.CI(t)
 	before := goal()
 	release := heap.Room()
 	with := goal()

@@ -11,6 +11,7 @@ import (
 
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/finding"
 	"github.com/edgereel/edgereel/internal/cluster/provision"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/config"
 )
 
@@ -91,6 +92,7 @@ func TestRun_NewCluster(t *testing.T) {
 
 // What is wrong is named, and nothing else is.
 func TestRun_Trouble(t *testing.T) {
+	tier.CI(t)
 	for _, c := range []struct {
 		name, check, says string
 		harm              func(t *testing.T, own, other *config.Config)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/edgereel/edgereel/api"
 	"github.com/edgereel/edgereel/internal/casino/reconcile"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -67,7 +68,7 @@ func (c *casino) plant(m mistake) ([]bookRow, string) {
 func TestReconcile_NamesEveryPlantedDifferenceInEverySpelling(t *testing.T) {
 	c := newCasino(t, 3)
 	for group, alternatives := range spellings {
-		for _, s := range alternatives {
+		for _, s := range tier.Small(alternatives[:1], alternatives) {
 			for _, m := range mistakes {
 				c.checkMistake(m, c.columnsWith(group, s), s.flag)
 			}

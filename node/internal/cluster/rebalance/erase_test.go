@@ -11,6 +11,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/token"
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/seeds"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -86,6 +87,7 @@ func (c *cluster) closedInFeed(brand string, shards uint32) (wallets []string) {
 
 // The player has the same id at two brands. At acme, one of their wallets is in an added shard.
 func TestErasePlayer(t *testing.T) {
+	tier.CI(t)
 	run(t, 2, func(c *cluster) {
 		ctx := c.Context()
 		c.leaderOf(1)

@@ -288,6 +288,7 @@ func TestKeyFiles_WriteOffReachesTheBackup(t *testing.T) {
 }
 
 func TestKeyFiles_WriteOffReachesANewVoter(t *testing.T) {
+	tier.CI(t)
 	run(t, 1, func(c *cluster) {
 		id := c.openWallet("ann", "eu")
 		c.loseKeyFile(c.expireKeys(id, 64)[3])()
@@ -321,6 +322,7 @@ func TestKeyFiles_DoNotReorderCopiedBlocks(t *testing.T) {
 
 // An expired id belongs to its brand, and stays expired when a shard is added.
 func TestKeyFiles_WithTwoBrandsAndAnAddedShard(t *testing.T) {
+	tier.CI(t)
 	run(t, 1, func(c *cluster) {
 		id := c.openWallet("ann", "eu")
 		patience.NoError(c.T, "a second brand", func() error {

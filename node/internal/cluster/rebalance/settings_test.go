@@ -214,6 +214,7 @@ func TestLeadersCopyTheRegistrysSettings(t *testing.T) {
 }
 
 func TestOpenWalletAfterItsHomeMoved(t *testing.T) {
+	tier.CI(t)
 	run(t, 2, func(c *cluster) {
 		id := c.openWallet("ann", "us")
 		c.rebalance(&edgereelv1.RebalanceGoal{Homes: []*edgereelv1.ShardHome{{Shard: 2, Region: "ap"}}})

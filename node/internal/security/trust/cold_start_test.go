@@ -8,10 +8,12 @@ import (
 
 	"github.com/edgereel/edgereel/internal/cluster/keystore"
 	"github.com/edgereel/edgereel/internal/cluster/provision"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/transport"
 )
 
 func TestReissue_StartsAClusterWhoseCertificatesExpired(t *testing.T) {
+	tier.CI(t)
 	for rotations := range 3 {
 		c := newTrio(t)
 		for range rotations {
