@@ -82,9 +82,9 @@ func TestSim_LosesLeaderUnderLoad(t *testing.T) {
 	}
 }
 
-// TestSim_DefaultShards injects faults into a cluster of the size that "cluster init" creates.
-func TestSim_DefaultShards(t *testing.T) {
-	tier.CI(t)
+// TestLong_DefaultShards injects faults into a cluster of the size that "cluster init" creates.
+func TestLong_DefaultShards(t *testing.T) {
+	tier.Long(t)
 	const shards = 12
 	for _, seed := range seeds(t, 12, 1) {
 		result := passes(t, sim.Config{

@@ -16,8 +16,8 @@ import (
 	"github.com/edgereel/edgereel/transport/simnet"
 )
 
-func TestCatchUp_ASnapshotOnASlowLink(t *testing.T) {
-	tier.CI(t)
+func TestLong_CatchUpWithASnapshotOnASlowLink(t *testing.T) {
+	tier.Long(t)
 	loopback.Simulate(t, func(t *testing.T) {
 		c := planCluster(t, threeRegions, nil)
 		for name, cfg := range c.configs {

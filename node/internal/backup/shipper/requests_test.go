@@ -61,6 +61,9 @@ func TestRequests(t *testing.T) {
 		maxDollars      float64
 	}{{1, false, 6}, {2, false, 6}, {1, true, 25}, {2, true, 25}} {
 		t.Run(fmt.Sprintf("%d voters, playing %t", 3*tc.votersPerRegion, tc.playing), func(t *testing.T) {
+			if tc.votersPerRegion > 1 {
+				tier.Long(t)
+			}
 			synctest.Test(t, func(t *testing.T) {
 				// This retention makes every periodic task run within the measurement.
 				const period = 30 * time.Minute
