@@ -87,6 +87,7 @@ func (f *campaignFlags) run(ctx context.Context, std *streams, words progressWor
 		err = printJSON(std.out, report)
 	} else {
 		err = report.print(std.out, words.did)
+		report.printResent(std.err)
 	}
 	if err == nil && report.Failed+report.NotSent > 0 {
 		return errVerdict
@@ -146,4 +147,17 @@ func (r *campaignReport) print(out io.Writer, did string) error {
 		_, err = fmt.Fprintln(out, "Fix the cause and run the command again with the same --id.")
 	}
 	return err
+}
+
+// printResent warns of the wallets that count as done now, although the command cannot know that.
+func (r *campaignReport) printResent(out io.Writer) {
+	resent := 0
+	for _, to := range r.Recipients {
+		if to.Repeat && to.retried {
+			resent++
+		}
+	}
+	if resent > 0 {
+		fmt.Fprintf(out, "note: %d of the requests had to be resent, so an earlier run may have done those; none was done twice\n", resent)
+	}
 }

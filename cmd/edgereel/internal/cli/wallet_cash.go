@@ -148,6 +148,9 @@ func (c *cashFlags) book(ctx context.Context, std *streams, send func(*client.Op
 		text += fmt.Sprintf("; %d were spent already and are owed", report.ShortfallMinor)
 	}
 	_, err = fmt.Fprintln(std.out, text)
+	if report.Repeat && hasRetried(operator) {
+		fmt.Fprintln(std.err, "note: the request had to be resent, so an earlier run may have booked it; it was not booked twice")
+	}
 	return err
 }
 

@@ -34,5 +34,16 @@ func TestCommands_DoNotCallTheirOwnRetryOld(t *testing.T) {
 			c.want(0, test.second, test.command+common)
 			c.want(0, `"repeat":true`, test.command+common+" --json")
 		}
+		// A second run that has to resend cannot tell which run took effect, and must say so.
+		for _, test := range tests {
+			for _, from := range threeRegions {
+				for _, to := range threeRegions {
+					c.faults.Store("cut "+c.address(from)+" "+c.address(to), true)
+				}
+			}
+			time.AfterFunc(5*time.Second, c.faults.Clear)
+			<-time.After(time.Second)
+			c.want(0, "an earlier run may", test.command+common)
+		}
 	})
 }
