@@ -22,12 +22,21 @@ func (s *modeState) hiddenDraws() string {
 		return ""
 	case s.exact != nil && !slices.ContainsFunc(s.Enumerations, dependsOnState):
 		return drawsHarmless
-	case x != nil && x.Bound.Verdict == Pass && len(x.Bound.Hidden) == 0 && !x.Bound.Hides:
-		return drawsHarmless // the bound was computed for a player who knows every draw
+	case x != nil && x.Bound.Verdict == Pass && !x.Secret && !x.Bound.reliesOnSecrets():
+		return drawsHarmless
 	case s.exact == nil && x == nil && s.tally != nil && s.Simulation.Done && !s.tally.Choices:
 		return ""
 	}
 	return drawsSecret
+}
+
+// reliesOnSecrets reports whether a player may gain from knowing the draws. The exact solver keeps
+// hidden whatever is drawn after the first decision, so it is not enough that the openings hide nothing.
+func (b *bound) reliesOnSecrets() bool {
+	if b.Sampling != nil {
+		return b.Hides
+	}
+	return b.Informed != b.Decisions || b.Hides && b.Best.Sum > 0
 }
 
 // NeedsSecrecy reports whether the draws of an open round must be kept from its player (PROTOCOL 59).

@@ -83,17 +83,23 @@ func TestCheck_HiddenDraws(t *testing.T) {
 	t.Parallel()
 	gold, shown := hides(tiny.Draw(3)), withReels(hides(tiny.Draw(3)), 0, tiny.Kept())
 	luck := tiny.If(oneIn(3), pays(4), pays(1))
+	// The first pick only fills the boxes, so the opening has no secret.
+	second := tiny.If(above(held, 2), gold, tiny.If(tiny.Equal(held, tiny.Load(tiny.Choice)), pays(4), pays(1)))
+	// The prize is drawn early, but every box has it.
+	same := tiny.If(held, pays(1), pays(4))
 	for name, c := range map[string]struct {
 		trial
 		want string
 	}{
-		"a prize that is drawn early":        {boxes(gold, nil, fair), "secret"},
-		"the same behind countless screens":  {boxes(tiny.Join(screen, gold), nil, fair), "secret"},
-		"the same before a countless step":   {boxes(gold, uncountable, fair), "secret"},
-		"a prize that is drawn at the pick":  {threePicks(shown, luck, fair), "harmless"},
-		"a gamble behind countless screens":  {pickAndGamble(), "harmless"},
-		"no choices":                         {trial{play: coinToss}, ""},
-		"no choices, and too large to count": {slot("0.9000", "0.4500", 2, tiny.Join(screen, tiny.If(percent(45), pays(2), pays(0))), ""), ""},
+		"a prize that is drawn early":          {boxes(gold, nil, fair), "secret"},
+		"the same behind countless screens":    {boxes(tiny.Join(screen, gold), nil, fair), "secret"},
+		"the same before a countless step":     {boxes(gold, uncountable, fair), "secret"},
+		"a prize that is drawn after a choice": {threePicks(tiny.Join(screen, hides(tiny.I32(3))), second, fair), "secret"},
+		"a prize that no pick changes":         {threePicks(tiny.Join(screen, gold), same, fair), "harmless"},
+		"a prize that is drawn at the pick":    {threePicks(shown, luck, fair), "harmless"},
+		"a gamble behind countless screens":    {pickAndGamble(), "harmless"},
+		"no choices":                           {trial{play: coinToss}, ""},
+		"no choices, and too large to count":   {slot("0.9000", "0.4500", 2, tiny.Join(screen, tiny.If(percent(45), pays(2), pays(0))), ""), ""},
 	} {
 		if r := c.check(t); r.Verdict == gate.Fail || r.Modes[0].HiddenDraws != c.want || r.NeedsSecrecy() != (c.want == "secret") {
 			t.Errorf("%s: the hidden draws are %q, want %q; secrecy is needed: %t; %+v", name, r.Modes[0].HiddenDraws, c.want, r.NeedsSecrecy(), r.Failures())

@@ -40,6 +40,7 @@ type comparison struct {
 	// Passed is the number of stakes whose bounds passed before Bound began. Low and High enclose their ranges.
 	Passed    int
 	Low, High float64
+	Secret    bool // one of those bounds relies on hidden draws
 }
 
 func (x *comparison) fail(fault error) { x.Fault, x.Wrong = fault.Error(), true }
@@ -205,6 +206,7 @@ func (j strategyJob) settle() {
 	x := j.s.Comparison
 	if j.needsNextStake() {
 		x.Low, x.High = j.boundRange()
+		x.Secret = x.Secret || x.Bound.reliesOnSecrets()
 		x.Passed, x.Bound = x.Passed+1, bound{}
 	}
 	x.Wrong = x.Wrong || x.Bound.Verdict == Fail

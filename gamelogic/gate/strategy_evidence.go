@@ -12,6 +12,9 @@ const zBound = 4
 // gainEvidence holds gains in RTP over the declared strategy, summed over sampled openings.
 type gainEvidence struct {
 	Rounds, Steps, Decisions uint64
+	// Informed counts the solved decisions from which reading the state gains nothing beyond Best.
+	// Checkpoints of v0.6.0 lack it, so their draws stay secret.
+	Informed uint64
 	// No strategy gets beyond Best and Worst. Found is the gain of the best moves that were found,
 	// which a player can follow unless something is hidden. Common needs no hidden knowledge.
 	Best, Worst, Found, Common gainSums

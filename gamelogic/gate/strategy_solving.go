@@ -25,6 +25,7 @@ const (
 type solution struct {
 	Best, Worst, Found float64
 	Moves              strategy.Moves
+	Informed           bool // Best also holds for a player who can read the state
 }
 
 // solver solves the situations of one turn.
@@ -98,7 +99,9 @@ func (v *solver) solve(ctx context.Context, situations []*strategy.Situation, ma
 	v.moves = v.moves.Plus(strategy.Departures(exact.Departures), 1/costMinor)
 	for i, g := range exact.Bounds {
 		moves := strategy.Moves{}.Plus(strategy.Departures(exact.DeparturesByStart[i]), 1/costMinor/float64(starts[i].Rounds))
-		v.solutions[v.key(situations[i])] = solution{g.Best / costMinor, g.Worst / costMinor, exact.Reached[i] / costMinor, moves[:min(len(moves), solutionMoves)]}
+		v.solutions[v.key(situations[i])] = solution{
+			g.Best / costMinor, g.Worst / costMinor, exact.Reached[i] / costMinor, moves[:min(len(moves), solutionMoves)], exact.Informed[i] <= g.Best,
+		}
 	}
 	return err
 }
@@ -114,6 +117,9 @@ func (v *solver) addGains(situations []*strategy.Situation) {
 		b.Best.add(solved.Best, s.Rounds)
 		b.Worst.add(solved.Worst, s.Rounds)
 		b.Found.add(solved.Found, s.Rounds)
+		if solved.Informed {
+			b.Informed += s.Rounds
+		}
 		if _, earlier := b.Solutions[v.key(s)]; earlier {
 			v.moves = append(v.moves, strategy.Moves{}.Plus(solved.Moves, float64(s.Rounds))...)
 		} else if len(b.Solutions) < maxSolutions {

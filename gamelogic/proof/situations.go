@@ -51,6 +51,8 @@ type Solution struct {
 	Departures []Departure // of that strategy
 	// DeparturesByStart is parallel to the starts, and lists the departures that gain most from each.
 	DeparturesByStart [][]Departure
+	// Informed is the gain of the best play from each start for a player who could read the state.
+	Informed []float64
 }
 
 // SolveFrom is like Solve, but also describes the best play.
@@ -83,11 +85,12 @@ func SolveFrom(ctx context.Context, m *gamelogic.Module, cfg ExactConfig, situat
 	if err != nil {
 		return Solution{}, err
 	}
-	gains, reached := make([]GainBounds, len(situations)), make([]float64, len(situations))
+	gains, reached, informed := make([]GainBounds, len(situations)), make([]float64, len(situations)), make([]float64, len(situations))
 	for i, at := range s.roots {
+		informed[i], _ = new(big.Rat).Sub(s.beliefs[at].mean(s.informedBest), s.beliefs[at].mean(value)).Float64()
 		reached[i], _ = s.best.reached[at].Float64()
 		gains[i].Best, _ = s.best.bound[at].Float64()
 		gains[i].Worst, _ = s.worst.bound[at].Float64()
 	}
-	return Solution{w.size(), gains, reached, s.departures(situations, s.roots, maxFollowed), s.departuresByStart(situations)}, nil
+	return Solution{w.size(), gains, reached, s.departures(situations, s.roots, maxFollowed), s.departuresByStart(situations), informed}, nil
 }
