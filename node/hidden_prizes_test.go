@@ -43,6 +43,7 @@ func TestHiddenPrizes(t *testing.T) {
 	must(t, err)
 	var games []prizeGame
 	must(t, json.Unmarshal(text, &games))
+	honest := kitExample(t)
 	loopback.Simulate(t, func(t *testing.T) {
 		c := launchCluster{newClusterWith(t, serveBrowsers(t))}
 		c.startEdge(t, "edge", serveBrowsers(t))
@@ -51,6 +52,7 @@ func TestHiddenPrizes(t *testing.T) {
 		for i, hiddenDraws := range []string{"", "", "secret", "harmless"} {
 			c.releasePrizeGame(t, games[i], hiddenDraws)
 		}
+		c.releasePrizeGame(t, honest, "")
 		for _, g := range []prizeGame{games[0], games[2]} { // the second has two steps before its pick
 			loopback.Step(t, g.Manifest.ID, func(t *testing.T) {
 				if s := c.snoop(t, g); len(s.gains()) > 0 {
@@ -73,9 +75,22 @@ func TestHiddenPrizes(t *testing.T) {
 		loopback.Step(t, "demo", func(t *testing.T) {
 			c.testSecretsAfterTheRound(t, c.enter(t, c.operator, &edgereelv1.LaunchRequest{Currency: "EUR", Game: games[0].Manifest.ID, Mode: "demo"}), games[0])
 		})
-		loopback.Step(t, "reference games", c.testReferenceGamesWithholdNothing)
 		loopback.Step(t, "exposed releases", c.testExposedReleases)
+		loopback.Step(t, "honest games", func(t *testing.T) { c.testWithholdsNothing(t, "ember-vault", "comet-spins", honest.Manifest.ID) })
 	})
+}
+
+// kitExample returns a game with a pick, whose prize is drawn only when it is picked.
+func kitExample(t *testing.T) prizeGame {
+	t.Helper()
+	wasm, err := os.ReadFile("../sdk/c/example/example.wasm")
+	must(t, err)
+	host, err := gamelogic.NewHost(t.Context(), gamelogic.HostConfig{Allow: [][32]byte{sha256.Sum256(wasm)}})
+	must(t, err)
+	defer host.Close()
+	m, err := host.Load(t.Context(), wasm)
+	must(t, err)
+	return prizeGame{Manifest: m.Manifest(), Wasm: wasm}
 }
 
 // releasePrizeGame makes a game live, with a report that has only what decides its secrecy.
@@ -87,7 +102,7 @@ func (c launchCluster) releasePrizeGame(t *testing.T, g prizeGame, hiddenDraws s
 		return digest
 	}
 	report, err := (&gate.Report{Kind: gate.ReportKind, Schema: gate.ReportVersion, Modes: []gate.Mode{
-		{Mode: "base", Exact: &gate.Exact{Countable: true, RTPOptimal: "21/25"}, HiddenDraws: hiddenDraws},
+		{Mode: "base", StakeMinor: prizeStakeMinor, Exact: &gate.Exact{Countable: true, RTPOptimal: "21/25"}, HiddenDraws: hiddenDraws},
 	}}).JSON()
 	must(t, err)
 	state := c.nodes[0].Registry().State
@@ -138,9 +153,9 @@ func (c launchCluster) testSecretsAfterTheRound(t *testing.T, p player, g prizeG
 	}
 }
 
-func (c launchCluster) testReferenceGamesWithholdNothing(t *testing.T) {
+func (c launchCluster) testWithholdsNothing(t *testing.T, games ...string) {
 	p := c.newPlayer(t, "plain", "eu-west", 100_000)
-	for _, game := range []string{"ember-vault", "comet-spins"} {
+	for _, game := range games {
 		buy := &edgereelv1.PlayRequest{Wallet: p.wallet, Session: c.openSession(t, p, game, game), Step: 1, Mode: "buy", StakeMinor: 10}
 		if step := retried(t, c.plays(launchEdge, p).Play, buy); !step.GetRoundOpen() || step.GetDrawsDigest() == "" || step.GetPosition().GetReceiptSalt() == "" {
 			t.Errorf("%s returned %v", game, step)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/gamelogic/gate"
+	"github.com/edgereel/edgereel/gamelogic/proof"
 	"github.com/edgereel/edgereel/gamelogic/table"
 	"github.com/edgereel/edgereel/games"
 	"github.com/edgereel/edgereel/internal/util/wait"
@@ -19,6 +20,13 @@ import (
 )
 
 const watchEvery = 2 * time.Second
+
+// These limits keep the enumerations of a release to the background work that a voter can afford.
+const (
+	recountLeaves  = 10_000_000
+	recountStates  = 2000
+	recountTimeout = 30 * time.Second
+)
 
 // Secrecy decides which games' draws are kept from players while a round is open (PROTOCOL 59).
 // It is safe for concurrent use.
@@ -34,6 +42,8 @@ type secrecy struct {
 	hides bool
 	// exposed is set if, in addition, the check is from a release that sent the draws digest.
 	exposed bool
+	// earlier is the report of an exposed release, until Watch has enumerated its modes again.
+	earlier *gate.Report
 }
 
 // referenceModules have no report. TestReferenceGames_NeedNoSecrecy stands in for it.
@@ -56,6 +66,34 @@ func (s *Secrecy) of(module wallet.Hash) secrecy {
 	if !decided {
 		return secrecy{hides: true}
 	}
+	cached, _ := s.cache.LoadOrStore(module, found)
+	return cached.(secrecy)
+}
+
+// recounted is like of, but first enumerates the small modes of an earlier report. Such a report does
+// not say whether it took anything for hidden, so an ordinary gamble looks like a hidden prize.
+func (s *Secrecy) recounted(ctx context.Context, module wallet.Hash) secrecy {
+	found := s.of(module)
+	if found.earlier == nil {
+		return found
+	}
+	game := s.Modules.Game(module)
+	if game == nil {
+		return found
+	}
+	ctx, cancel := context.WithTimeout(ctx, recountTimeout)
+	defer cancel()
+	for i, m := range found.earlier.Modes {
+		if m.Exact == nil || m.Exact.RTPOptimal == "" || m.Exact.Leaves > recountLeaves || m.Exact.States > recountStates {
+			continue
+		}
+		x, err := proof.Exact(ctx, game, proof.ExactConfig{Mode: m.Mode, StakeMinor: m.StakeMinor, MaxTerms: 1, Workers: 1})
+		if p := x.Playable; err == nil && p != nil && p.Optimal.Cmp(p.InformedOptimal) == 0 {
+			found.earlier.Modes[i].HiddenDraws = "harmless"
+		}
+	}
+	hides := found.earlier.NeedsSecrecy()
+	found = secrecy{hides: hides, exposed: hides}
 	s.cache.Store(module, found)
 	return found
 }
@@ -83,7 +121,10 @@ func (s *Secrecy) decide(module wallet.Hash) (_ secrecy, decided bool) {
 		return secrecy{hides: true}, true
 	}
 	hides, recent := report.NeedsSecrecy(), slices.ContainsFunc(report.Modes, func(m gate.Mode) bool { return m.HiddenDraws != "" })
-	return secrecy{hides: hides, exposed: hides && !recent}, true
+	if hides && !recent {
+		return secrecy{hides: true, exposed: true, earlier: report}, true
+	}
+	return secrecy{hides: hides}, true
 }
 
 // hasNoChoices reports whether a loaded game can never offer more than one move.
@@ -97,15 +138,18 @@ func hasNoChoices(game gamelogic.Game) bool {
 }
 
 // Watch calls publish, until ctx is done, for each release whose draws earlier nodes may have
-// exposed. It passes whether the release still takes rounds.
-func (s *Secrecy) Watch(ctx context.Context, publish func(game, version string, inPlay bool)) {
+// exposed. It passes true at first, and false once the release takes no rounds or is found harmless.
+func (s *Secrecy) Watch(ctx context.Context, publish func(game, version string, exposed bool)) {
 	published := map[registry.Digest]bool{}
 	for {
 		state := s.Registry()
 		for _, r := range state.Releases("") {
-			if inPlay := state.TakesRounds(r); inPlay != published[r.Module] && r.Played && s.of(wallet.Hash(r.Module)).exposed {
-				published[r.Module] = inPlay
-				publish(r.Game, r.Version, inPlay)
+			if !r.Played {
+				continue
+			}
+			if exposed := state.TakesRounds(r) && s.recounted(ctx, wallet.Hash(r.Module)).exposed; exposed != published[r.Module] {
+				published[r.Module] = exposed
+				publish(r.Game, r.Version, exposed)
 			}
 		}
 		if !wait.For(ctx, watchEvery) {
