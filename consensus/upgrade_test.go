@@ -69,7 +69,7 @@ func TestGroup_ActivatesWhatAllVotersKnow(t *testing.T) {
 func TestGroup_ActivatesAtTheStart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 81)
-		c.builds = map[string]uint8{"a": 9, "b": 9, "c": 9}
+		c.builds = map[string]uint8{"a": wallet.Version + 1, "b": wallet.Version + 1, "c": wallet.Version + 1}
 		leader := c.start()
 		poll.Until(t, "the version is active", 5*time.Second, func() bool { return leader.version() == wallet.Version })
 		leader.must(openWallet(wallet.ID{1, 1}))

@@ -28,6 +28,7 @@ func logOf(t *testing.T) io.Writer {
 }
 
 func TestConsensus_Smoke(t *testing.T) {
+	tier.CI(t)
 	loopback.Simulate(t, func(t *testing.T) {
 		parent := t.TempDir()
 		report, err := Consensus(loopback.Context(t), ConsensusConfig{

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -69,6 +70,7 @@ func TestCapRule3_HonestLedgersPass(t *testing.T) {
 }
 
 func TestCapRule2_PlantedLies(t *testing.T) {
+	tier.CI(t)
 	// The registry lies in a way that the shards' ledgers accept, and then tells the truth again.
 	registry := func(leadMinor int64, rounds int) func(*pots) {
 		return func(p *pots) {

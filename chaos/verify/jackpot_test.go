@@ -13,6 +13,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/chaos/check"
 	"github.com/edgereel/edgereel/internal/casino/jackpot"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/audit"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -350,6 +351,7 @@ func TestJackpots_BusyPotsOfTwoBrands(t *testing.T) {
 
 // The registry decides claims as if the capped pot were empty, and all its sums stay right.
 func TestJackpots_ACappedPotIsHeldBack(t *testing.T) {
+	tier.CI(t)
 	synctest.Test(t, func(t *testing.T) {
 		p, path := newPots(t), filepath.Join(t.TempDir(), "checkpoint")
 		grand := func() *jackpot.Pot { return &p.book.Pots[0] }

@@ -12,6 +12,7 @@ import (
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/gamelogic/record"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -34,6 +35,7 @@ func (w *world) export(round uint64) (*record.Round, error) {
 // A round that was played replays from its record, from the moment the seed is
 // revealed, and not when anything of it was changed.
 func TestRound_ReplaysOffline(t *testing.T) {
+	tier.CI(t)
 	w := newWorld(t)
 	w.openSession()
 	for range 3 {

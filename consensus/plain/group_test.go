@@ -14,8 +14,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/hashicorp/go-hclog"
-	"github.com/hashicorp/raft"
 	"go.uber.org/goleak"
 
 	"github.com/edgereel/edgereel/consensus"
@@ -136,7 +134,7 @@ func (w *world) open(name string) {
 	must(w.t, err)
 	v.store, err = storage.Open(storage.Config{Dir: filepath.Join(w.dir, name), Cluster: cluster, Node: name, OnFatal: v.onFatal})
 	must(w.t, err)
-	snaps, err := raft.NewFileSnapshotStoreWithLogger(v.store.SnapshotDir(group), 2, hclog.NewNullLogger())
+	snaps, err := storage.OpenSnapshots(storage.SnapshotConfig{Dir: v.store.SnapshotDir(group)})
 	must(w.t, err)
 	conn, err := w.net.ListenPacket(name, port)
 	must(w.t, err)

@@ -53,6 +53,7 @@ func rareGamble(reels, gamble, pick []byte) trial {
 }
 
 func TestCheck_MoveThatOverpaysAtOneStakeFails(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	const largest = math.MaxInt64 / (100 * 400)
 	overpays := func(stakeMinor int64) []byte {
@@ -84,6 +85,7 @@ func TestCheck_MoveThatOverpaysAtOneStakeFails(t *testing.T) {
 }
 
 func TestCheck_ReportNamesItsStakes(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	const others = ", and only a sample of steps was compared at others"
 	for says, reels := range map[string][]byte{
@@ -123,6 +125,7 @@ func TestCheck_LargeFeatureIsSolvedAtThreeStakes(t *testing.T) {
 }
 
 func TestCheck_AdviceThatDependsOnTheStake(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	for sheet, c := range map[string]struct {
 		gamble []byte
@@ -156,6 +159,7 @@ func TestCheck_UnlikelyFaultAtEveryStakeWarns(t *testing.T) {
 
 // v0.6.0 saved no Levels, and its bounds were averages over stakes.
 func TestCheck_EarlierCheckpointKeepsOnlyTheSimulation(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	cfg := pickAndGamble().settings(t)
 	var clock time.Duration

@@ -235,7 +235,7 @@ func TestPlayCheck_AgreesWithPlay(t *testing.T) {
 	})
 	v.backOffice()
 	seen := map[string]int{}
-	for n := range tier.Small(30, 300) {
+	for n := range tier.Small(100, 300) {
 		v.wallet, v.currency = wallet.ID{2, byte(n), byte(n >> 8)}, oneOf(v, "EUR", "EUR", "EUR", "USD")
 		v.apply(t, &wallet.OpenWallet{Operator: oneshard.Operator, Currency: v.currency, Wallet: v.wallet})
 		v.favourite = oneOf(v, v.Modules...)

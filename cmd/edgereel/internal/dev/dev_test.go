@@ -38,7 +38,7 @@ func TestMain(m *testing.M) {
 		fmt.Println(`{"level":"ERROR","msg":"the disk is on fire"}`)
 		os.Exit(3)
 	case "silent":
-		select {}
+		<-time.After(time.Hour) // without cgo, the runtime would report an empty select as a deadlock
 	default:
 		os.Exit(nodecmd.ExitCode(nodecmd.Run(context.Background(), nodecmd.Options{Config: os.Args[3]})))
 	}

@@ -79,7 +79,7 @@ var misbehaviours = map[string]func(){
 			sink = append(sink, b)
 		}
 	},
-	"sleep":  func() { select {} },
+	"sleep":  func() { <-time.After(time.Hour) },
 	"crash":  func() { panic("out of order") },
 	"babble": func() { fmt.Println("hello") },
 	"mute":   func() {},

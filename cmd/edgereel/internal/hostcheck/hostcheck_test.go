@@ -63,6 +63,7 @@ func find(t *testing.T, all []finding.Finding, check string) finding.Finding {
 
 // Before the first start the hosts find each other.
 func TestRun_NewCluster(t *testing.T) {
+	tier.CI(t)
 	all := hosts(t)
 	found := make([][]finding.Finding, len(all))
 	var work sync.WaitGroup

@@ -160,13 +160,13 @@ func (c *compilation) assemblyScript(ctx context.Context) (string, error) {
 		}
 	}
 	version := "AssemblyScript " + strings.TrimPrefix(c.ask(ctx, node, asc, "--version"), "Version ")
-	args := []string{asc, filepath.Join("assembly", "index.ts"), "--runtime", "stub", "--noAssert", "--use", "abort=", "-o", c.out}
+	args := []string{asc, filepath.Join("assembly", "index.ts"), "--runtime", "stub", "--noAssert", "--use", "abort="}
 	if c.debug {
 		args = append(args, "-O0", "--debug") // every other level inlines, and an inlined function has no frame
 	} else {
 		args = append(args, "-O3")
 	}
-	return version, c.run(ctx, nil, node, args...)
+	return version, c.run(ctx, nil, node, append(args, "-o", c.out)...)
 }
 
 // asc finds the AssemblyScript compiler the way Node.js resolves a package. It
