@@ -61,7 +61,7 @@ func (s *State) CurrentRevisionWith(base *Release, keyID string, parSheet, front
 }
 
 func (s *State) refuseOutdated(r *Release) *Refusal {
-	return refuse(CodeStale, "Read what it changes now with edgereel studio show and approve it with --accept, or push its files again.",
+	return refuse(CodeStale, "Read what it changes now with edgereel studio show. Then run the approval that it prints, or push the files again.",
 		"%s %s needs a new review: it was compared with %s, but players now get %s",
 		r.Game, r.Version, s.ComparedWith(r).Version, s.Release(r.Game, r.Revises()).InForce().Version)
 }

@@ -6,9 +6,9 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sync"
 	"testing"
 
-	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/wallet"
@@ -36,16 +36,13 @@ func TestPackedHistory(t *testing.T) {
 	run(t, 1, func(c *cluster) {
 		check := c.pay("eu")
 		for range storage.PackSegments {
-			results := make(chan error)
+			var fillers sync.WaitGroup
 			for range 16 {
-				go func() {
-					_, err := c.leaderOf(1).Submit(c.Context(), consensus.Propose(wallet.ID{}, &wallet.Operator{Meta: byStaff, Operator: "filler"}))
-					results <- err
-				}()
+				fillers.Go(func() {
+					c.commit(1, func(*wallet.Shard) wallet.Op { return &wallet.Operator{Meta: byStaff, Operator: "filler"} })
+				})
 			}
-			for range 16 {
-				c.must(<-results)
-			}
+			fillers.Wait()
 		}
 		c.awaitPack("eu1")
 		c.awaitPack("ap1")
