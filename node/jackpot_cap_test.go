@@ -229,8 +229,10 @@ func TestLong_NobodyQueuesBehindClaims(t *testing.T) {
 			c.Logf("%s: p99 of losing spins %s; the other brand's winner waits up to %s", terms.GetName(), losing, winning)
 			if i == 0 {
 				usualLosing, usualWinning = losing, winning
-			} else if losing > usualLosing*6/5 || winning > usualWinning*6/5 {
-				c.Error("that is more than 1.2 times the control")
+			} else if losing > usualLosing*6/5 {
+				c.Error("losing spins take more than 1.2 times as long as in the control")
+			} else if winning > usualWinning*3/2 { // this maximum of few wins varies from 1.0 to 1.33 times the control
+				c.Error("the winner waits more than 1.5 times as long as in the control")
 			}
 		}
 	})
