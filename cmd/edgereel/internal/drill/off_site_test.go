@@ -1,6 +1,8 @@
 package drill_test
 
 import (
+	"errors"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -12,20 +14,64 @@ import (
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/cli"
 	"github.com/edgereel/edgereel/internal/backup"
 	"github.com/edgereel/edgereel/internal/backup/restore"
+	"github.com/edgereel/edgereel/internal/testkit/s3test"
 	"github.com/edgereel/edgereel/internal/testkit/servers"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // syncByTheGuide runs the guide's rclone command, whose remote is a directory.
 func syncByTheGuide(t *testing.T, rclone, from, remote string, flags ...string) {
 	t.Helper()
+	syncWithRemotes(t, rclone, from, []string{"RCLONE_CONFIG_OFFSITE_TYPE=alias", "RCLONE_CONFIG_OFFSITE_REMOTE=" + remote}, flags...)
+}
+
+// syncWithRemotes runs that command with the remotes that the environment variables define.
+func syncWithRemotes(t *testing.T, rclone, from string, remotes []string, flags ...string) {
+	t.Helper()
 	line := regexp.MustCompile(`(?m)^rclone .*`).Find(must(os.ReadFile("../../../../docs/operate/backup.md"))(t))
 	args := strings.Fields(strings.ReplaceAll(string(line), "'", ""))[1:]
 	args[1] = from
 	cmd := exec.CommandContext(t.Context(), rclone, append(args, flags...)...)
-	cmd.Env = []string{"HOME=" + t.TempDir(), "RCLONE_CONFIG_OFFSITE_TYPE=alias", "RCLONE_CONFIG_OFFSITE_REMOTE=" + remote}
+	cmd.Env = append([]string{"HOME=" + t.TempDir()}, remotes...)
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%s: %v\n%s", line, err, out)
 	}
+}
+
+func TestLong_OffSiteRequestsOnlyWhatHasChanged(t *testing.T) {
+	tier.Long(t)
+	rclone, proxy, dir := servers.Rclone(t), s3test.NewProxy(t, s3test.Start(t)), t.TempDir()
+	write := func(shard int, text string, at time.Time) {
+		path := filepath.Join(dir, fmt.Sprint("shard-", shard), "head.json")
+		if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(text), 0o600), os.Chtimes(path, at, at)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	const shards = 30
+	for shard := range shards {
+		write(shard, "old", time.Now().Add(-time.Hour))
+	}
+	sync := func(from, prefix string) s3test.Counts {
+		syncWithRemotes(t, rclone, from, []string{
+			"RCLONE_CONFIG_S3_TYPE=s3", "RCLONE_CONFIG_S3_PROVIDER=Minio", "RCLONE_CONFIG_S3_NO_CHECK_BUCKET=true", "RCLONE_CONFIG_S3_ENDPOINT=" + proxy.Target.Endpoint,
+			"RCLONE_CONFIG_S3_ACCESS_KEY_ID=" + s3test.AccessKey, "RCLONE_CONFIG_S3_SECRET_ACCESS_KEY=" + s3test.SecretKey,
+			"RCLONE_CONFIG_OFFSITE_TYPE=alias", "RCLONE_CONFIG_OFFSITE_REMOTE=s3:" + s3test.Bucket + prefix,
+		})
+		return proxy.Take()
+	}
+	// The directory is copied to a bucket, and that to a second prefix.
+	want := func(changed int64) {
+		t.Helper()
+		for i, from := range []string{dir, "s3:" + s3test.Bucket + "/0/backups"} {
+			if got := sync(from, fmt.Sprint("/", i)); got.Writes < changed || got.Writes+got.Lists+got.Reads > 4+5*changed {
+				t.Errorf("%d files have changed in %s, and the requests are %+v", changed, from, got)
+			}
+		}
+	}
+	want(shards)
+	want(0)
+	write(0, "new", time.UnixMilli(s3test.NextSecond())) // the size stays the same
+	want(1)
 }
 
 // Virtual time stops while rclone runs, so a second run copies the heads as a slow one would: after
