@@ -8,7 +8,7 @@ import (
 
 // startSeamless connects to the wallets of seamless operators.
 func (n *Node) startSeamless() error {
-	n.casinos = &wallets.Set{Transport: n.opts.CasinoTransport, Metrics: n.tel.Metrics, Now: n.now, Log: n.log}
+	n.casinos = &wallets.Set{Transport: n.opts.CasinoTransport, Metrics: n.tel.Metrics, Tracer: n.tel.Tracer, Now: n.now, Log: n.log}
 	n.casinos.Configure(n.cfg.SeamlessWallets)
 	n.onClose("seamless wallets", n.casinos.Close)
 	return nil

@@ -324,11 +324,12 @@ type Raft struct {
 type Telemetry struct {
 	// LogLevel is debug, info, warn or error.
 	LogLevel string `koanf:"log_level" yaml:"log_level,omitempty"`
-	// OTLPEndpoint is the URL that traces are sent to. If it is empty, tracing is
-	// disabled.
+	// OTLPEndpoint is the URL that traces are sent to. If it is empty, the standard
+	// variable OTEL_EXPORTER_OTLP_ENDPOINT applies. Without either, tracing is disabled.
 	OTLPEndpoint string `koanf:"otlp_endpoint" yaml:"otlp_endpoint,omitempty"`
 	// TraceRatio is the fraction of traces to sample, up to 1. A value of 0 selects
-	// the default, which samples all traces. It has no effect without an endpoint.
+	// the default: OTEL_TRACES_SAMPLER if that is set, and otherwise all traces. It has
+	// no effect without an endpoint.
 	TraceRatio float64 `koanf:"trace_ratio" yaml:"trace_ratio,omitempty"`
 }
 

@@ -224,3 +224,17 @@ func TestLoad_EdgeNeedsNoSeeds(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestLoad_DefaultTraceRatioYieldsToTheSampler(t *testing.T) {
+	path := folder(t, good)
+	for variables, want := range map[string]float64{
+		"":                               1,
+		"OTEL_TRACES_SAMPLER=always_off": 0,
+		"OTEL_TRACES_SAMPLER=always_off EDGEREEL_TELEMETRY_TRACE_RATIO=1": 1,
+	} {
+		c, err := config.LoadWith(path, strings.Fields("EDGEREEL_TELEMETRY_OTLP_ENDPOINT=http://collector:4318 "+variables))
+		if err != nil || c.Telemetry.TraceRatio != want {
+			t.Errorf("with %q, the ratio is %v, want %v: %v", variables, c.Telemetry.TraceRatio, want, err)
+		}
+	}
+}

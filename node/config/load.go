@@ -47,8 +47,12 @@ func LoadWithDigest(path string, environ []string) (Config, string, error) {
 
 func load(path string, environ []string, sources io.Writer) (Config, error) {
 	c, err := read(path, environ, sources)
+	writtenRatio := c.Telemetry.TraceRatio
 	if err == nil {
 		err = errors.Join(c.Complete(), c.checkFiles())
+	}
+	if slices.ContainsFunc(environ, func(v string) bool { return strings.HasPrefix(v, "OTEL_TRACES_SAMPLER=") }) {
+		c.Telemetry.TraceRatio = writtenRatio // the default must not override that variable
 	}
 	if err != nil {
 		return Config{}, inFile(path, err)

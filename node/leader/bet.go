@@ -209,7 +209,7 @@ func betOutcome(err error) wallet.DeliveryOutcome {
 // abandonBet records that a bet will not be played. If that fails, the sender cancels it later.
 func (s *Service) abandonBet(ctx context.Context, id wallet.ID, bet wallet.BetID, outcome wallet.DeliveryOutcome, code pam.Code) {
 	if s.recordDelivery(ctx, id, wallet.ItemID{Bet: bet, Kind: wallet.ItemBet}, outcome, code) == nil && outcome != wallet.BetNotBooked {
-		s.sender.start(id, afterCommit)
+		s.sender.start(ctx, id, afterCommit)
 	}
 }
 

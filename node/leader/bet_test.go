@@ -16,6 +16,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	sdktrace "go.opentelemetry.io/otel/sdk/trace"
+	"go.opentelemetry.io/otel/sdk/trace/tracetest"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edgereel/edgereel/api"
@@ -46,6 +48,7 @@ type casinoBench struct {
 	walletLog bytes.Buffer
 	group     faultyGroup
 	link      *wallets.Link
+	spans     tracetest.SpanRecorder
 	// setPromoTypes reloads the wallet's settings.
 	setPromoTypes func(bool)
 }
@@ -103,6 +106,7 @@ func withCasino(t *testing.T, test func(*testing.T, *casinoBench)) {
 	}
 	synctest.Test(t, func(t *testing.T) {
 		set := &wallets.Set{Transport: sandbox.InProcess{Handler: c}, Metrics: noCasinoMetrics{}, Now: time.Now, Log: slog.New(slog.NewTextHandler(&c.walletLog, nil))}
+		set.Tracer = sdktrace.NewTracerProvider(sdktrace.WithSampler(sdktrace.ParentBased(sdktrace.NeverSample())), sdktrace.WithSpanProcessor(&c.spans)).Tracer("test")
 		c.setPromoTypes = func(on bool) {
 			set.Configure([]config.SeamlessWallet{{Operator: "nova", URL: "https://casino.invalid", KeyFile: keyFile, MaxPending: casinoMaxPending, PromoTypes: on}})
 		}

@@ -41,7 +41,7 @@ func (s *Service) deliverDebts(ctx context.Context, id wallet.ID) (box wallet.Ou
 		box = s.outboxOf(id)
 	}
 	if err == nil && owesPlayer(&box) {
-		err = await(ctx, s.sender.start(id, forPlayer))
+		err = await(ctx, s.sender.start(ctx, id, forPlayer))
 		box = s.outboxOf(id)
 	}
 	return box, err

@@ -47,7 +47,7 @@ func (s *Service) storeToken(ctx context.Context, call *Call, id wallet.ID, game
 		return &wallet.CasinoToken{Meta: meta(call, ""), Wallet: id, Game: game, Sealed: sealed, WrappedKey: wrapped}, nil
 	})
 	if err == nil && len(s.outboxOf(id).Items) != 0 {
-		s.sender.start(id, withNewToken)
+		s.sender.start(ctx, id, withNewToken)
 	}
 	return err
 }

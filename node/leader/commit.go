@@ -76,7 +76,7 @@ func (s *Service) submit(ctx context.Context, call *Call, id wallet.ID, p propos
 	}
 	record(ctx, s.cfg.Shard, &ans)
 	if ans.FillsOutbox() {
-		s.sender.start(id, afterCommit)
+		s.sender.start(ctx, id, afterCommit)
 	}
 	if ans.Recall {
 		return s.recallFor(ctx, call, id, ans.Seq)

@@ -71,7 +71,7 @@ func (s *Service) scan(ctx context.Context) []*edgereelv1.OutboxTotal {
 			found[box.Wallet] = true
 			totals.AddOutbox(box)
 			if s.casinoOf(box.Operator) != nil {
-				s.sender.startIfDue(box)
+				s.sender.startIfDue(ctx, box)
 			}
 		})
 	}

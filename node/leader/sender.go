@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"go.opentelemetry.io/otel/trace"
 	"google.golang.org/protobuf/types/known/emptypb"
 
 	"github.com/edgereel/edgereel/internal/casino/pam"
@@ -29,10 +30,8 @@ const (
 type deliveryReason int
 
 const (
-	// onlyJoin starts nothing.
-	onlyJoin deliveryReason = iota
 	// afterCommit follows an operation on the wallet, so the local state is current.
-	afterCommit
+	afterCommit deliveryReason = iota
 	// withNewToken is like afterCommit, and also ends the pauses between attempts.
 	withNewToken
 	// whenDue comes from the scan.
@@ -80,10 +79,18 @@ func (d *sender) active() bool {
 }
 
 // running returns a channel that is closed when the outbox's delivery ends, or nil if there is none.
-func (d *sender) running(id wallet.ID) <-chan struct{} { return d.start(id, onlyJoin) }
+func (d *sender) running(id wallet.ID) <-chan struct{} {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if job := d.deliveries[id]; job != nil {
+		return job.done
+	}
+	return nil
+}
 
 // start delivers an outbox in the background, unless that is under way. It returns like running.
-func (d *sender) start(id wallet.ID, reason deliveryReason) <-chan struct{} {
+// The delivery continues the trace of cause, and outlives it.
+func (d *sender) start(cause context.Context, id wallet.ID, reason deliveryReason) <-chan struct{} {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if running := d.deliveries[id]; running != nil {
@@ -91,10 +98,11 @@ func (d *sender) start(id wallet.ID, reason deliveryReason) <-chan struct{} {
 		running.newToken = running.newToken || reason == withNewToken
 		return running.done
 	}
-	if d.ctx == nil || reason == onlyJoin {
+	if d.ctx == nil {
 		return nil
 	}
-	ctx, job, sentAt := d.ctx, &delivery{done: make(chan struct{})}, d.sentAt[id]
+	ctx := trace.ContextWithSpanContext(d.ctx, trace.SpanContextFromContext(cause))
+	job, sentAt := &delivery{done: make(chan struct{})}, d.sentAt[id]
 	d.deliveries[id] = job
 	delete(d.sentAt, id) // the goroutine owns it
 	if reason == withNewToken {
@@ -129,13 +137,13 @@ func (d *sender) continues(id wallet.ID, job *delivery, sentAt map[wallet.ItemID
 }
 
 // startIfDue delivers an outbox that the scan has found.
-func (d *sender) startIfDue(box *wallet.Outbox) {
+func (d *sender) startIfDue(ctx context.Context, box *wallet.Outbox) {
 	d.mu.Lock()
 	pass := outboxPass{service: d.service, id: box.Wallet, sentAt: d.sentAt[box.Wallet]}
 	due := d.deliveries[box.Wallet] == nil && pass.next(box) != nil
 	d.mu.Unlock()
 	if due {
-		d.start(box.Wallet, whenDue)
+		d.start(ctx, box.Wallet, whenDue)
 	}
 }
 

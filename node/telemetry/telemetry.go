@@ -7,19 +7,14 @@ import (
 	"io"
 	"log/slog"
 	"net/http"
-	"net/url"
 	"os"
-	"strings"
 
 	gometrics "github.com/hashicorp/go-metrics"
 	gometricsprom "github.com/hashicorp/go-metrics/prometheus"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
-	"go.opentelemetry.io/otel/attribute"
-	"go.opentelemetry.io/otel/exporters/otlp/otlptrace/otlptracehttp"
 	"go.opentelemetry.io/otel/propagation"
-	"go.opentelemetry.io/otel/sdk/resource"
 	sdktrace "go.opentelemetry.io/otel/sdk/trace"
 	"go.opentelemetry.io/otel/trace"
 )
@@ -41,6 +36,10 @@ type Config struct {
 	TraceRatio float64
 	// Exporter replaces the OTLP exporter, for tests.
 	Exporter sdktrace.SpanExporter
+	// OwnsProcess is set if the process exists to run this node. The standard OTEL_* variables
+	// then replace an empty OTLPEndpoint and a TraceRatio of 0, and the OpenTelemetry SDK's
+	// process-wide errors go to the node's log.
+	OwnsProcess bool
 }
 
 // Telemetry holds one node's logger, metrics, tracer and probes. Its fields do not
@@ -69,16 +68,11 @@ func New(cfg Config) (*Telemetry, error) {
 	if err != nil {
 		return nil, err
 	}
-	exporter := cfg.Exporter
-	if exporter == nil && cfg.OTLPEndpoint != "" {
-		// This does not connect, so an unreachable collector cannot prevent startup.
-		exporter, err = otlptracehttp.New(context.Background(), otlptracehttp.WithEndpointURL(tracesURL(cfg.OTLPEndpoint)))
-		if err != nil {
-			return nil, fmt.Errorf("make trace exporter: %w", err)
-		}
-	}
 	kept := &recent{}
-	provider := newProvider(cfg, exporter, kept)
+	provider, err := newProvider(cfg, log, kept)
+	if err != nil {
+		return nil, err
+	}
 	registry := prometheus.NewRegistry()
 	metrics, err := newMetrics(registry, cfg)
 	if err != nil {
@@ -96,40 +90,6 @@ func New(cfg Config) (*Telemetry, error) {
 		node:           cfg.Node,
 		recent:         kept,
 	}, nil
-}
-
-// tracesURL appends /v1/traces to an endpoint without a path. Collector documentation
-// usually shows only the host and port, but that URL returns 404.
-func tracesURL(endpoint string) string {
-	u, err := url.Parse(endpoint)
-	if err != nil || strings.Trim(u.Path, "/") != "" {
-		return endpoint
-	}
-	return u.JoinPath("v1", "traces").String()
-}
-
-// newProvider returns a tracer provider. Its spans have IDs even without an exporter,
-// so that logs can be correlated across nodes.
-func newProvider(cfg Config, exporter sdktrace.SpanExporter, kept *recent) *sdktrace.TracerProvider {
-	ratio := cfg.TraceRatio
-	if exporter == nil {
-		ratio = 0
-	}
-	options := []sdktrace.TracerProviderOption{
-		sdktrace.WithSampler(sdktrace.ParentBased(watchedSampler{sdktrace.TraceIDRatioBased(ratio), kept})),
-		sdktrace.WithSyncer(kept),
-		sdktrace.WithResource(resource.NewSchemaless(
-			attribute.String("service.name", "edgereel"),
-			attribute.String("service.version", cfg.Build),
-			attribute.String("service.instance.id", cfg.Node),
-			attribute.String("service.namespace", cfg.Cluster),
-			attribute.String("cloud.region", cfg.Region),
-		)),
-	}
-	if exporter != nil {
-		options = append(options, sdktrace.WithBatcher(exporter))
-	}
-	return sdktrace.NewTracerProvider(options...)
 }
 
 // AdminMux returns a mux that serves /metrics and /healthz/{startup,ready,live}

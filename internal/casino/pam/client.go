@@ -20,6 +20,9 @@ import (
 	"strings"
 	"sync/atomic"
 	"time"
+
+	"go.opentelemetry.io/otel/propagation"
+	"go.opentelemetry.io/otel/trace"
 )
 
 // Defaults of a [Config].
@@ -151,6 +154,11 @@ func (c *Client) call(ctx context.Context, p Player, resource, correlationID str
 	req.Header.Set("Authorization", "Bearer "+c.cfg.Key)
 	req.Header.Set(TokenHeader, p.Token)
 	req.Header.Set("X-Correlation-ID", correlationID)
+	// An unsampled parent would turn off the wallet's own tracing, even if this node exports nothing.
+	if trace.SpanContextFromContext(ctx).IsSampled() {
+		propagation.TraceContext{}.Inject(ctx, propagation.HeaderCarrier(req.Header))
+		req.Header.Del("Tracestate") // which a player can choose
+	}
 	if body != nil {
 		req.Header.Set("Content-Type", "application/json")
 	}

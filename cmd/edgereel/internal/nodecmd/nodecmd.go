@@ -165,7 +165,7 @@ func (p *process) notLive() string {
 func (p *process) run(ctx context.Context, renewAfter time.Duration) error {
 	cfg := p.cfg
 	tel, err := telemetry.New(telemetry.Config{
-		Cluster: cfg.Cluster, Node: cfg.Node, Region: cfg.Region, Build: node.Build(),
+		Cluster: cfg.Cluster, Node: cfg.Node, Region: cfg.Region, Build: node.Build(), OwnsProcess: true,
 		LogLevel: cfg.Telemetry.LogLevel, OTLPEndpoint: cfg.Telemetry.OTLPEndpoint, TraceRatio: cfg.Telemetry.TraceRatio,
 	})
 	if err != nil {

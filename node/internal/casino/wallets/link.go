@@ -6,6 +6,9 @@ import (
 	"sync"
 	"time"
 
+	"go.opentelemetry.io/otel/attribute"
+	"go.opentelemetry.io/otel/codes"
+	"go.opentelemetry.io/otel/trace"
 	"golang.org/x/time/rate"
 
 	"github.com/edgereel/edgereel/internal/casino/pam"
@@ -84,18 +87,20 @@ func (l *Link) RepeatCancel() time.Duration { return l.cfg.RepeatCancel() }
 func (l *Link) PromoTypes() bool { return l.cfg.PromoTypes }
 
 // Balance returns a player's balance.
-func (l *Link) Balance(ctx context.Context, p pam.Player) (int64, error) {
-	began := time.Now()
-	balanceMinor, err := l.client.Balance(ctx, p)
-	l.observe(ctx, "balance", began, err)
+func (l *Link) Balance(ctx context.Context, p pam.Player) (balanceMinor int64, err error) {
+	l.observe(ctx, "balance", func(ctx context.Context) error {
+		balanceMinor, err = l.client.Balance(ctx, p)
+		return err
+	})
 	return balanceMinor, err
 }
 
 // Book sends a transaction once.
-func (l *Link) Book(ctx context.Context, p pam.Player, t pam.Transaction) (pam.Receipt, error) {
-	began := time.Now()
-	receipt, err := l.client.Book(ctx, p, t)
-	failed := l.observe(ctx, t.Kind.String(), began, err)
+func (l *Link) Book(ctx context.Context, p pam.Player, t pam.Transaction) (receipt pam.Receipt, err error) {
+	failed := l.observe(ctx, t.Kind.String(), func(ctx context.Context) error {
+		receipt, err = l.client.Book(ctx, p, t)
+		return err
+	})
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.failures++; !failed {
@@ -104,8 +109,13 @@ func (l *Link) Book(ctx context.Context, p pam.Player, t pam.Transaction) (pam.R
 	return receipt, err
 }
 
-// observe counts a call, and reports whether it failed for a reason other than the player's account.
-func (l *Link) observe(ctx context.Context, call string, began time.Time, err error) (failed bool) {
+// observe counts and traces a call, and reports whether it failed for a reason other than the
+// player's account. The span has neither the URL nor the error's text, which can name the player.
+func (l *Link) observe(ctx context.Context, call string, send func(context.Context) error) (failed bool) {
+	ctx, span := l.set.Tracer.Start(ctx, "wallet "+call, trace.WithSpanKind(trace.SpanKindClient))
+	defer span.End()
+	began := time.Now()
+	err := send(ctx)
 	result := "ok"
 	switch code := pam.CodeOf(err); {
 	case err == nil:
@@ -113,6 +123,10 @@ func (l *Link) observe(ctx context.Context, call string, began time.Time, err er
 		result = "refused"
 	default:
 		result, failed = "failed", true
+		span.SetStatus(codes.Error, "")
+	}
+	if span.IsRecording() {
+		span.SetAttributes(attribute.String("edgereel.operator", l.cfg.Operator), attribute.String("edgereel.wallet.result", result))
 	}
 	l.set.Metrics.WalletCalled(l.cfg.Operator, call, result, time.Since(began))
 	if failed && l.logLimiter.Allow() {

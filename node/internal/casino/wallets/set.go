@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"go.opentelemetry.io/otel/trace"
 	"golang.org/x/time/rate"
 
 	"github.com/edgereel/edgereel/internal/casino/pam"
@@ -27,6 +28,7 @@ type Set struct {
 	// Transport, if set, replaces the network.
 	Transport http.RoundTripper
 	Metrics   Metrics
+	Tracer    trace.Tracer
 	Now       func() time.Time
 	Log       *slog.Logger
 

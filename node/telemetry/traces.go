@@ -1,0 +1,134 @@
+package telemetry
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"log/slog"
+	"net/url"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/go-logr/logr/funcr"
+	"go.opentelemetry.io/otel"
+	"go.opentelemetry.io/otel/attribute"
+	"go.opentelemetry.io/otel/exporters/otlp/otlptrace/otlptracehttp"
+	"go.opentelemetry.io/otel/sdk/resource"
+	sdktrace "go.opentelemetry.io/otel/sdk/trace"
+	"golang.org/x/time/rate"
+)
+
+// exportWarningInterval limits the warnings about a failing collector.
+const exportWarningInterval = time.Minute
+
+// newProvider returns a tracer provider. Its spans have IDs even without an exporter,
+// so that logs can be correlated across nodes.
+func newProvider(cfg Config, log *slog.Logger, kept *recent) (*sdktrace.TracerProvider, error) {
+	if cfg.OwnsProcess {
+		logSDKErrors(log, rate.NewLimiter(rate.Inf, 0))
+		defer logSDKErrors(log, rate.NewLimiter(rate.Every(exportWarningInterval), 1)) // after those about settings
+	}
+	exporter := cfg.Exporter
+	if exporter == nil && cfg.exportsTraces(log) {
+		var options []otlptracehttp.Option
+		if cfg.OTLPEndpoint != "" {
+			options = append(options, otlptracehttp.WithEndpointURL(tracesURL(cfg.OTLPEndpoint)))
+		}
+		// This does not connect, so an unreachable collector cannot prevent startup.
+		var err error
+		if exporter, err = otlptracehttp.New(context.Background(), options...); err != nil {
+			return nil, fmt.Errorf("make trace exporter: %w", err)
+		}
+	}
+	options := []sdktrace.TracerProviderOption{sdktrace.WithSyncer(kept), sdktrace.WithResource(cfg.resource())}
+	if exporter != nil {
+		options = append(options, sdktrace.WithBatcher(exporter))
+	}
+	ratio := cfg.TraceRatio
+	switch {
+	case exporter == nil:
+		ratio = 0
+	case ratio == 0 && cfg.variable("OTEL_TRACES_SAMPLER") != "":
+		return sdktrace.NewTracerProvider(options...), nil // which reads that variable
+	case ratio == 0 && cfg.OwnsProcess:
+		ratio = 1
+	}
+	sampler := sdktrace.ParentBased(watchedSampler{sdktrace.TraceIDRatioBased(ratio), kept})
+	return sdktrace.NewTracerProvider(append(options, sdktrace.WithSampler(sampler))...), nil
+}
+
+// variable returns an environment variable in lower case, if the environment applies.
+func (cfg Config) variable(name string) string {
+	if !cfg.OwnsProcess {
+		return ""
+	}
+	return strings.ToLower(strings.TrimSpace(os.Getenv(name)))
+}
+
+// exportsTraces reads the standard variables that the Go SDK leaves to the application, and warns
+// about those that ask for something unsupported.
+func (cfg Config) exportsTraces(log *slog.Logger) bool {
+	exporters := strings.Fields(strings.ReplaceAll(cfg.variable("OTEL_TRACES_EXPORTER"), ",", " "))
+	if cfg.variable("OTEL_SDK_DISABLED") == "true" || slices.Contains(exporters, "none") {
+		if cfg.OTLPEndpoint != "" {
+			log.Warn("no traces are sent to telemetry.otlp_endpoint, because OTEL_SDK_DISABLED or OTEL_TRACES_EXPORTER turns them off")
+		}
+		return false
+	}
+	if slices.ContainsFunc(exporters, func(name string) bool { return name != "otlp" }) {
+		log.Warn("OTEL_TRACES_EXPORTER names an unsupported exporter; use otlp or none", "exporters", exporters)
+	}
+	if cfg.OTLPEndpoint != "" {
+		return true
+	}
+	endpoint := cmp.Or(cfg.variable("OTEL_EXPORTER_OTLP_TRACES_ENDPOINT"), cfg.variable("OTEL_EXPORTER_OTLP_ENDPOINT"))
+	if !slices.Contains(exporters, "otlp") && (endpoint == "" || len(exporters) > 0) {
+		return false
+	}
+	if u, err := url.Parse(endpoint); endpoint != "" && (err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https") {
+		log.Warn("no traces are sent, because the OTLP endpoint in the environment is not a URL such as http://collector:4318")
+		return false
+	}
+	if cmp.Or(cfg.variable("OTEL_EXPORTER_OTLP_TRACES_PROTOCOL"), cfg.variable("OTEL_EXPORTER_OTLP_PROTOCOL")) == "grpc" {
+		log.Warn("traces are sent over HTTP, although the environment asks for gRPC; use the collector's HTTP port, which is usually 4318")
+	}
+	return true
+}
+
+// tracesURL appends /v1/traces to an endpoint without a path. Collector documentation
+// usually shows only the host and port, but that URL returns 404.
+func tracesURL(endpoint string) string {
+	u, err := url.Parse(endpoint)
+	if err != nil || strings.Trim(u.Path, "/") != "" {
+		return endpoint
+	}
+	return u.JoinPath("v1", "traces").String()
+}
+
+func (cfg Config) resource() *resource.Resource {
+	attributes := []attribute.KeyValue{
+		attribute.String("service.name", "edgereel"),
+		attribute.String("service.version", cfg.Build),
+		attribute.String("service.instance.id", cfg.Node),
+		attribute.String("service.namespace", cfg.Cluster),
+		attribute.String("cloud.region", cfg.Region),
+	}
+	if cfg.OwnsProcess {
+		attributes = append(attributes, resource.Environment().Attributes()...) // the last value of a key wins
+	}
+	return resource.NewSchemaless(attributes...)
+}
+
+// logSDKErrors replaces the SDK's process-wide handlers, which write plain text to standard error.
+func logSDKErrors(log *slog.Logger, limit *rate.Limiter) {
+	warn := func(text string) {
+		if limit.Allow() {
+			log.Warn("traces may be missing; check the collector and the OTEL_* variables", "error", text)
+		}
+	}
+	otel.SetErrorHandler(otel.ErrorHandlerFunc(func(err error) { warn(err.Error()) }))
+	// The SDK's arguments are left out, because they can quote a header with a credential.
+	otel.SetLogger(funcr.New(func(_, text string) { warn(text) }, funcr.Options{RenderArgsHook: func([]any) []any { return nil }}))
+}

@@ -1,0 +1,90 @@
+package telemetry_test
+
+import (
+	"bytes"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/edgereel/edgereel/node/telemetry"
+)
+
+// In these cases, URL stands for the collector, which responds to paths below /wrong with 404.
+func TestTraces_StandardVariables(t *testing.T) {
+	const endpoint = "OTEL_EXPORTER_OTLP_ENDPOINT=URL "
+	for name, c := range map[string]struct {
+		environment, endpoint string
+		ratio                 float64
+		embedded              bool
+		// path is where the spans arrive, if anywhere. sent and warning are parts of the request and of the only log line.
+		path, sent, warning string
+	}{
+		"nothing":                {},
+		"an endpoint":            {environment: endpoint, path: "/v1/traces", sent: "edgereel"},
+		"the traces endpoint":    {environment: endpoint + "OTEL_EXPORTER_OTLP_TRACES_ENDPOINT=URL/Own", path: "/Own"},
+		"the file's endpoint":    {environment: endpoint, endpoint: "URL/file", path: "/file"},
+		"a service name":         {environment: "OTEL_SERVICE_NAME=slots", endpoint: "URL", path: "/v1/traces", sent: "slots"},
+		"attributes":             {environment: endpoint + "OTEL_RESOURCE_ATTRIBUTES=service.namespace=casino", path: "/v1/traces", sent: "casino"},
+		"a header":               {environment: endpoint + "OTEL_EXPORTER_OTLP_HEADERS=authorization=secret", path: "/v1/traces", sent: "secret"},
+		"a malformed header":     {environment: endpoint + "OTEL_EXPORTER_OTLP_HEADERS=secret", path: "/v1/traces", warning: "parse headers"},
+		"a sampler":              {environment: "OTEL_TRACES_SAMPLER=always_off", endpoint: "URL"},
+		"a sampler's argument":   {environment: endpoint + "OTEL_TRACES_SAMPLER=parentbased_traceidratio OTEL_TRACES_SAMPLER_ARG=0"},
+		"an unknown sampler":     {environment: endpoint + "OTEL_TRACES_SAMPLER=some", path: "/v1/traces", warning: "unsupported sampler"},
+		"the file's ratio":       {environment: endpoint + "OTEL_TRACES_SAMPLER=always_off", ratio: 1, path: "/v1/traces"},
+		"a disabled SDK":         {environment: "OTEL_SDK_DISABLED=TRUE", endpoint: "URL", warning: "turns them off"},
+		"no exporter":            {environment: endpoint + "OTEL_TRACES_EXPORTER=none"},
+		"another exporter":       {environment: endpoint + "OTEL_TRACES_EXPORTER=zipkin", warning: "unsupported exporter"},
+		"gRPC":                   {environment: endpoint + "OTEL_EXPORTER_OTLP_PROTOCOL=grpc", path: "/v1/traces", warning: "HTTP port"},
+		"no URL":                 {environment: "OTEL_EXPORTER_OTLP_ENDPOINT=collector.invalid:4318", warning: "not a URL"},
+		"a failing collector":    {endpoint: "URL/wrong", path: "/wrong", warning: "404"},
+		"a drill's scratch node": {environment: endpoint, ratio: 1, embedded: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			const spans = 3
+			requests := make(chan [2]string, spans)
+			collector := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+				body, _ := io.ReadAll(r.Body)
+				requests <- [2]string{r.URL.Path, r.Header.Get("Authorization") + string(body)}
+				if r.URL.Path == "/wrong" {
+					http.NotFound(w, r)
+				}
+			}))
+			defer collector.Close()
+			setOnlyVariables(t, "OTEL_BSP_MAX_EXPORT_BATCH_SIZE=1 "+strings.ReplaceAll(c.environment, "URL", collector.URL))
+			var log bytes.Buffer
+			tel := newTelemetry(t, telemetry.Config{
+				OwnsProcess: !c.embedded, OTLPEndpoint: strings.ReplaceAll(c.endpoint, "URL", collector.URL), TraceRatio: c.ratio, LogOutput: &log,
+			})
+			for range spans {
+				_, span := tel.Tracer.Start(t.Context(), "commit")
+				span.End()
+			}
+			if err := tel.Close(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+			close(requests)
+			if got := <-requests; got[0] != c.path || !strings.Contains(got[1], c.sent) {
+				t.Errorf("the collector got %q, want %q at %q", got, c.sent, c.path)
+			}
+			if len(lines(t, &log)) != min(len(c.warning), 1) || !strings.Contains(log.String(), c.warning) || strings.Contains(log.String(), "secret") {
+				t.Errorf("want the warning %q, got:\n%s", c.warning, &log)
+			}
+		})
+	}
+}
+
+// setOnlyVariables replaces the OTEL_* variables of the environment.
+func setOnlyVariables(t *testing.T, assignments string) {
+	for _, inherited := range os.Environ() {
+		if name, _, _ := strings.Cut(inherited, "="); strings.HasPrefix(name, "OTEL_") {
+			t.Setenv(name, "")
+		}
+	}
+	for assignment := range strings.FieldsSeq(assignments) {
+		name, value, _ := strings.Cut(assignment, "=")
+		t.Setenv(name, value)
+	}
+}
