@@ -32,6 +32,8 @@ type forwarder struct {
 type flow struct {
 	client, addr netip.AddrPort
 	stale        bool
+	// abandoned is true if the client has moved to another address.
+	abandoned bool
 }
 
 // SetForwarder puts a host behind a forwarder, a simulated UDP load balancer, or
@@ -54,8 +56,27 @@ func (n *Network) SetForwarder(name string, state ForwarderState) {
 	}
 }
 
+// ChangeSource simulates a host that gets a new IP address behind its forwarder. Other hosts with
+// forwarders see its packets come from new addresses, and their packets to the old ones are lost.
+func (n *Network) ChangeSource(name string) {
+	ip := n.AddHost(name)
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	for _, h := range n.hosts {
+		if h.forwarder == nil {
+			continue
+		}
+		for ends, f := range h.forwarder.byEnds {
+			if f.client.Addr() == ip {
+				f.abandoned = true
+				delete(h.forwarder.byEnds, ends)
+			}
+		}
+	}
+}
+
 func (w *forwarder) passes(f *flow) bool {
-	return w.state == Forwarding || w.state == Stale && !f.stale
+	return !f.abandoned && (w.state == Forwarding || w.state == Stale && !f.stale)
 }
 
 // routeOut translates the destination of an outgoing packet. If the packet is a reply
