@@ -148,6 +148,7 @@ type Cluster struct {
 	casino      *casino
 	casinoKills int
 	jackpots    jackpots
+	visitors    visitors
 	// cuts has a copy of the backup for each UnevenRestore.
 	backup *backupDir
 	cuts   []*backupDir

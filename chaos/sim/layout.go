@@ -51,6 +51,7 @@ func (c *Cluster) layout(ctx context.Context) (err error) {
 			Addresses: config.Addresses{Public: peer.Public, Mesh: peer.Mesh, Admin: provision.Loopback + ":9"},
 			Operators: []config.Operator{{ID: operatorName, Jurisdiction: "test"}},
 			Limits:    config.Limits{RTPMargin: "0.1"}, // a wide margin makes release checks fast
+			Browser:   config.Browser{GamesURL: "https://*.games.invalid"},
 			Raft:      c.cfg.Raft, Telemetry: config.Telemetry{LogLevel: c.cfg.LogLevel}, Backup: backup,
 		}})
 	}

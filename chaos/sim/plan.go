@@ -108,6 +108,19 @@ const (
 	UnevenRestore Kind = "uneven_restore"
 )
 
+// Ordinary events, during which every running voter must serve every kind of call. Fault.KeepUnsynced
+// modulo 4 adds a second one, in this order. If Fault.Persisted is set, another region is down too.
+const (
+	// NewAddress kills the node, and restarts it on its own disk with another IP address.
+	NewAddress Kind = "new_address"
+	// DeadLink cuts the link between the node and one of its peers.
+	DeadLink Kind = "dead_link"
+	// RouteChange raises the round trip between the node and its peers to 600 ms.
+	RouteChange Kind = "route_change"
+	// ClocksBack sets all clocks back by five minutes.
+	ClocksBack Kind = "clocks_back"
+)
+
 // usualRest is the pause between two faults, on average.
 const usualRest = 2500 * time.Millisecond
 
@@ -116,7 +129,7 @@ func cards() []Kind {
 	return []Kind{
 		Kill, Kill, Kill, Freeze, Freeze, Partition, Partition, Stop, Move, Blackout, Mute, Deaf, Bridge, Flap, Swizzle, Slow, Lossy,
 		CrashLoop, Absence, SlowDisk, HungDisk, BadSync, OldFolder, Skew, Drift, Expiry, Storm, Trap, Runaway, Swap, DeadForwarder,
-		MoveShard, MoveShard, MoveShard,
+		MoveShard, MoveShard, MoveShard, NewAddress, DeadLink, RouteChange, ClocksBack,
 	}
 }
 

@@ -237,7 +237,7 @@ func (r *Result) judge(ctx context.Context, c *Cluster, people *workload, record
 	for _, m := range c.Members() {
 		names = append(names, m.Name)
 	}
-	if people.jackpots {
+	if people.jackpots || c.visitors.token != "" {
 		prizes.AwaitIdle(ctx, asker, names, c.OperatorToken())
 	}
 	if c.casino != nil {

@@ -59,6 +59,7 @@ type workload struct {
 func newWorkload(ctx context.Context, c *Cluster, cfg Config) (*workload, error) {
 	w := &workload{operator: c.OperatorToken(), think: cfg.Think, seed: cfg.Seed, storm: &c.storm, forcedGame: &c.forcedGame}
 	w.recorder = load.NewRecorder(w.record)
+	c.visitors.observe = w.recorder.Observe
 	var homes []string
 	for i, m := range c.Members() {
 		if i < c.cfg.Shards {

@@ -33,6 +33,12 @@ var table = []Fault{
 	{"corrupt", "", []Runner{Run}, "flips a bit in a share of the packets"},
 	{"narrow", "", []Runner{Run}, "limits the bandwidth"},
 
+	// Ordinary events, which must stop no kind of call.
+	{"new_address", "", []Runner{Whole}, "kills the node and restarts it with another IP address; every voter must serve every call"},
+	{"dead_link", "", []Runner{Whole}, "cuts the link between the node and one peer; every voter must serve every call"},
+	{"route_change", "", []Runner{Whole}, "puts the node 600 ms away from its peers; every voter must serve every call"},
+	{"clocks_back", "", []Runner{Whole}, "sets all clocks back by five minutes; every voter must serve every call"},
+
 	// Disks.
 	{"disk_full", "full disk", []Runner{Run, Live, Shards}, "fails writes for lack of disk space; the node must stop"},
 	{"disk_slow", "slow disk", []Runner{Run, Live, Whole, Shards}, "slows down every fsync"},
