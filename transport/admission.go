@@ -24,7 +24,8 @@ var (
 	errStillConnected = errors.New("the node's previous process is still connected")
 )
 
-// AdmissionConfig configures [Mesh.AdmitOneProcess]. All fields are required.
+// AdmissionConfig configures [Mesh.AdmitOneProcess]. All fields except Confirm and OnWait are
+// required.
 type AdmissionConfig struct {
 	// Process is a random ID of this process, of up to 63 lower-case letters and digits.
 	Process string
@@ -32,18 +33,25 @@ type AdmissionConfig struct {
 	Verified <-chan struct{}
 	// IsVoter selects the nodes that may have only one process. It must not block.
 	IsVoter func(node string) bool
-	// Confirm returns nil if the other voters do not object to a node's new process (see
-	// [Mesh.ObjectsTo]). It is called if the previous process has merely fallen silent.
+	// Confirm can refuse a node's new process if the previous one has merely fallen silent. Nodes
+	// leave it nil, because a crash looks the same, and the new process may be needed for a quorum.
 	Confirm func(ctx context.Context, node, process string) error
 	// OnCopy is called when a second process of a running node is refused.
 	OnCopy func(node, addr string)
 	// OnRefused is called with ErrRunsElsewhere or ErrSuperseded if this process must exit.
 	OnRefused func(error)
+	// OnWait is called with a reason if a voter's process is not admitted by a peer and will try
+	// again, and with nil after any other verdict. Both of them report this. On the peer, addr is
+	// where the process called from, and on the process itself it is empty. It must not block.
+	OnWait func(voter, peer, addr string, reason error)
 }
 
 // AdmitOneProcess makes the mesh's endpoint refuse a second process of a voter, for all mesh
 // protocols and in both directions. Call it before the endpoint dials or runs.
 func (m *Mesh) AdmitOneProcess(cfg AdmissionConfig) {
+	if cfg.OnWait == nil {
+		cfg.OnWait = func(string, string, string, error) {}
+	}
 	m.cfg.Endpoint.admission.Store(&admission{cfg: cfg, mesh: m, voters: map[string]*voterProcesses{}})
 }
 
@@ -112,6 +120,7 @@ func (a *admission) admit(ctx context.Context, c *Conn, process string) error {
 	}
 	if c.dialed() {
 		a.accepted.Store(true)
+		a.reportOwnWait(c.peer.Node, nil)
 	}
 	if c.peer.Role != RoleNode || !a.cfg.IsVoter(c.peer.Node) {
 		return nil
@@ -121,19 +130,21 @@ func (a *admission) admit(ctx context.Context, c *Conn, process string) error {
 		previous := v.snapshot()
 		err := a.judge(ctx, c, process, previous)
 		if err == nil && v.add(c, process, previous) {
+			a.reportWait(c, nil)
 			return nil
 		}
 		if err == nil || !v.snapshot().sameAs(previous) {
 			continue // another connection was judged in the meantime
 		}
-		code := uint64(codeNotAdmitted)
+		code, waitsFor := uint64(codeNotAdmitted), err
 		switch {
 		case errors.Is(err, ErrRunsElsewhere):
-			code = codeRunsElsewhere
+			code, waitsFor = codeRunsElsewhere, nil
 			a.cfg.OnCopy(c.peer.Node, c.RemoteAddr().String())
 		case errors.Is(err, ErrSuperseded):
-			code = codeSuperseded
+			code, waitsFor = codeSuperseded, nil
 		}
+		a.reportWait(c, waitsFor)
 		c.Close(code, err.Error())
 		return fmt.Errorf("refused a process of node %s: %w", c.peer.Node, err)
 	}
@@ -167,10 +178,9 @@ func (a *admission) judge(ctx context.Context, c *Conn, process string, previous
 		return err
 	case now.connectedInsteadOf(process):
 		return errStillConnected
-	case found || from == advertised || !now.known || now.exited || now.id == process:
+	case a.cfg.Confirm == nil || found || from == advertised || !now.known || now.exited || now.id == process:
 		return nil
 	}
-	// The previous process may be running on the other side of a partition.
 	return a.cfg.Confirm(ctx, node, process)
 }
 
@@ -209,5 +219,19 @@ func (a *admission) refusedBy(node string, cause error) {
 		a.cfg.OnRefused(fmt.Errorf("%w, according to %s", ErrRunsElsewhere, node))
 	case closed.ErrorCode == codeSuperseded:
 		a.cfg.OnRefused(fmt.Errorf("%w, according to %s", ErrSuperseded, node))
+	case closed.ErrorCode == codeRunsElsewhere, closed.ErrorCode == codeNotAdmitted:
+		a.reportOwnWait(node, errors.New(closed.ErrorMessage))
 	}
+}
+
+// reportWait leaves out the connections that this node dialed, because it may never dial that
+// address again. A process that waits keeps calling.
+func (a *admission) reportWait(c *Conn, reason error) {
+	if !c.dialed() {
+		a.cfg.OnWait(c.peer.Node, c.endpoint.Identity().Node, c.RemoteAddr().String(), reason)
+	}
+}
+
+func (a *admission) reportOwnWait(peer string, reason error) {
+	a.cfg.OnWait(a.mesh.cfg.Endpoint.Identity().Node, peer, "", reason)
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"math/rand/v2"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -17,14 +18,17 @@ type admissionWorld struct {
 	ca              *testCA
 	network         *simnet.Network
 	judge, original *testProcess
-	// unconfirmed is the response of the other voters.
-	unconfirmed error
+	// These apply to the processes that start next.
+	confirm    func(context.Context, string, string) error
+	unverified bool
 }
 
 type testProcess struct {
 	*testNode
 	copies  chan string
 	refused chan error
+	// waits maps "VOTER PEER ADDRESS" to whether that process waits.
+	waits sync.Map
 }
 
 // start runs a process. Without an ID, it does not name itself, like one of v0.5.0.
@@ -42,13 +46,16 @@ func (w *admissionWorld) open(node, host, id string) *testProcess {
 	}
 	w.network.Up(host)
 	resolve := func(node string) (string, error) { return w.network.AddHost(node).String() + ":1", nil }
-	p := &testProcess{meshNode(w.t, w.ca, node, socket, resolve), make(chan string, 8), make(chan error, 8)}
+	p := &testProcess{testNode: meshNode(w.t, w.ca, node, socket, resolve), copies: make(chan string, 8), refused: make(chan error, 8)}
 	verified := make(chan struct{})
-	close(verified)
+	if !w.unverified {
+		close(verified)
+	}
 	if id != "" {
 		p.mesh.AdmitOneProcess(AdmissionConfig{
 			Process: id, Verified: verified, IsVoter: func(string) bool { return true },
-			Confirm: func(context.Context, string, string) error { return w.unconfirmed },
+			Confirm: w.confirm,
+			OnWait:  func(voter, peer, addr string, reason error) { p.waits.Store(voter+" "+peer+" "+addr, reason != nil) },
 			OnCopy:  func(_, addr string) { p.copies <- addr }, OnRefused: func(err error) { p.refused <- err },
 		})
 	}
@@ -80,13 +87,20 @@ func (w *admissionWorld) refuses(p *testProcess, exit error) {
 	}
 }
 
+// reportsWait checks what both the judge and a process of x report.
+func (w *admissionWorld) reportsWait(p *testProcess, want bool) {
+	w.t.Helper()
+	own, _ := p.waits.Load("x judge ")
+	if judged, _ := w.judge.waits.Load("x judge " + p.endpoint.Addr().String()); own != want || judged != want {
+		w.t.Errorf("the process reports a wait: %v, and the judge: %v; want %v", own, judged, want)
+	}
+}
+
 // displace admits a copy while the original is cut off, and then stops the copy.
 func (w *admissionWorld) displace(alpn string) {
 	w.network.Down("x")
 	pass(10 * time.Second)
 	clone := w.start("x", "elsewhere", "second")
-	w.refuses(clone, nil)
-	w.unconfirmed = nil
 	w.admits(clone, alpn)
 	clone.endpoint.Close()
 	w.network.Up("x")
@@ -134,6 +148,32 @@ func TestAdmission_OneProcessOfAVoter(t *testing.T) {
 			w.original.endpoint.Close()
 			w.admits(w.start("x", "x", "second"), ALPNRaft)
 		},
+		"a move after a crash": func(w *admissionWorld) {
+			w.network.Down("x")
+			pass(2 * time.Second)
+			w.admits(w.start("x", "elsewhere", "second"), ALPNRaft)
+		},
+		"a process waits for one that is starting": func(w *admissionWorld) {
+			w.original.endpoint.Close()
+			w.unverified = true
+			starting, waiting := w.start("x", "x", "second"), w.start("x", "elsewhere", "third")
+			w.admits(starting, ALPNRPC)
+			w.refuses(waiting, nil)
+			w.reportsWait(waiting, true)
+			starting.endpoint.Close()
+			w.admits(waiting, ALPNRPC)
+			w.reportsWait(waiting, false)
+		},
+		"Confirm can refuse a move": func(w *admissionWorld) {
+			w.judge.endpoint.Close()
+			w.confirm = func(context.Context, string, string) error { return errors.New("the other voters are down") }
+			w.judge = w.start("judge", "judge", "restarted")
+			w.admits(w.original, ALPNRaft)
+			w.network.Down("x")
+			moved := w.start("x", "elsewhere", "second")
+			w.refuses(moved, nil)
+			w.reportsWait(moved, true)
+		},
 		"a short outage is no exit": func(w *admissionWorld) {
 			w.resetAfterOutage()
 			if !w.judge.mesh.ObjectsTo("x", "second") {
@@ -169,7 +209,7 @@ func TestAdmission_OneProcessOfAVoter(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				w := &admissionWorld{t: t, ca: newTestCA(t, "test"), unconfirmed: errors.New("the other voters are down")}
+				w := &admissionWorld{t: t, ca: newTestCA(t, "test")}
 				w.network = simnet.New(simnet.Config{Rand: rand.New(rand.NewPCG(1, 2)), Default: simnet.Path{Delay: time.Millisecond}})
 				t.Cleanup(func() { w.network.Close() })
 				w.judge, w.original = w.start("judge", "judge", "judge"), w.start("x", "x", "first")

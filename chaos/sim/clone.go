@@ -15,8 +15,8 @@ import (
 // The situations in which a Clone starts.
 const (
 	cloneOfEveryVoter = iota
-	cloneAcrossBridge
-	cloneInMinority
+	cloneAtOnlyPeer
+	cloneAtCutOffPeer
 	cloneOfStopped
 	cloneOfIsolated
 	cloneSituations
@@ -72,21 +72,31 @@ func (c *Cluster) clone(ctx context.Context, f Fault, target int) (err error) {
 
 func cloneHost(m *Member) string { return "copy-of-" + m.Name }
 
-// setCloneLinks cuts or heals the links of a situation.
+// setCloneLinks cuts or heals the links of a situation. While the original has a quorum, the copy
+// reaches only voters that reach the original. It could form a second quorum with any other.
 func (c *Cluster) setCloneLinks(situation int64, target int, set func(from, to string)) {
 	m, peer := c.members[target], (target+1)%len(c.members)
 	switch situation {
 	case cloneOfIsolated:
 		c.around(target, set)
 		return
-	case cloneAcrossBridge:
-		c.both(m.Name, c.members[peer].Name, set)
-	case cloneInMinority:
-		c.around(peer, set)
+	case cloneAtOnlyPeer:
+		c.aroundExcept(target, peer, set)
+	case cloneAtCutOffPeer:
+		c.aroundExcept(peer, target, set)
 	default:
 		return
 	}
 	c.others(peer, func(other string) { c.both(cloneHost(m), other, set) })
+}
+
+// aroundExcept is like around, but leaves out the link to one peer.
+func (c *Cluster) aroundExcept(target, peer int, do func(from, to string)) {
+	c.others(target, func(other string) {
+		if other != c.members[peer].Name {
+			c.both(c.members[target].Name, other, do)
+		}
+	})
 }
 
 // snapshotHosts copies the disks and settings of members, which may be running, to new hosts.

@@ -11,7 +11,7 @@ import (
 
 // linkMetrics have a series for each connected node.
 type linkMetrics struct {
-	roundTrip, loss, lossy, rate, copies *prometheus.GaugeVec
+	roundTrip, loss, lossy, rate, copies, waiting *prometheus.GaugeVec
 
 	mu    sync.Mutex
 	peers map[string]bool
@@ -24,7 +24,8 @@ func (l *linkMetrics) create() []prometheus.Collector {
 	l.lossy = gauge("link_lossy", "1 if the packet loss to a connected node is high, and not only in one short burst.", "peer")
 	l.rate = gauge("link_sent_bytes_per_second", "Rate at which this node has sent to a connected node in the last 20 s.", "peer")
 	l.copies = gauge("refused_copy", "1 if this node has refused a second process of a running voter in the last five minutes; absent otherwise.", "peer", "address")
-	return []prometheus.Collector{l.roundTrip, l.loss, l.lossy, l.rate, l.copies}
+	l.waiting = gauge("waiting_process", "1 while a process of a voter waits for a peer to admit it; absent otherwise. Both report it, but only the peer knows its address.", "voter", "peer", "address")
+	return []prometheus.Collector{l.roundTrip, l.loss, l.lossy, l.rate, l.copies, l.waiting}
 }
 
 // Links sets the figures of this node's links, and removes those of nodes that are not listed.
@@ -56,5 +57,14 @@ func (m *Metrics) RefusedCopy(peer, address string, recent bool) {
 		m.links.copies.WithLabelValues(peer, address).Set(1)
 	} else {
 		m.links.copies.DeleteLabelValues(peer, address)
+	}
+}
+
+// WaitingProcess sets whether a voter's process at an address waits for a peer to admit it.
+func (m *Metrics) WaitingProcess(voter, peer, address string, waits bool) {
+	if waits {
+		m.links.waiting.WithLabelValues(voter, peer, address).Set(1)
+	} else {
+		m.links.waiting.DeleteLabelValues(voter, peer, address)
 	}
 }
