@@ -32,7 +32,7 @@ func Diagnose(nodes []Node, revoked []string) []finding.Finding {
 		}
 	}
 	for _, look := range []func(){
-		c.access, c.silence, c.addresses, c.copies, c.unseenShards, c.certificates, c.keyProviders, c.rotations, c.clocks, c.disks, c.engines, c.links, c.packetLoss, c.leaders, c.replicas,
+		c.access, c.waitingProcesses, c.silence, c.addresses, c.copies, c.unseenShards, c.certificates, c.keyProviders, c.rotations, c.clocks, c.disks, c.engines, c.links, c.packetLoss, c.leaders, c.replicas,
 		c.voters, c.voterLinks, c.nonVoters, c.history, c.proofs, c.rebalance, c.voterCounts, c.regions, c.drained,
 		c.modules, c.games, c.rtpAlarms, c.seamlessWallets, c.builds, c.refusals, c.connectionLimits, c.backup, c.unchecked, c.unjudged,
 	} {
@@ -187,7 +187,7 @@ func (c *cluster) disks() {
 func (c *cluster) links() {
 	for _, n := range c.nodes {
 		for _, m := range n.Status.GetMembers() {
-			if state := m.GetState(); (state == "dead" || state == "suspect") && c.answers(m.GetNode()) {
+			if state := m.GetState(); (state == "dead" || state == "suspect") && c.answers(m.GetNode()) && !c.waitsAmong(n.Name, m.GetNode()) {
 				c.fail("network", fmt.Sprintf("%s cannot reach %s, although it responds to this command", n.Name, m.GetNode()),
 					fmt.Sprintf("allow UDP between them (%s) in both directions; `edgereel node check` tests this from a host", m.GetMeshAddress()))
 			}
@@ -207,7 +207,11 @@ func (c *cluster) leaders() {
 		if s.GetLeader() == "" && len(s.GetVoters()) == 0 {
 			empty = append(empty, s.GetShard())
 		}
-		if s.GetLeader() == "" && c.majority(s.GetVoters()) {
+		switch {
+		case s.GetLeader() != "" || !c.majority(s.GetVoters()):
+		case c.waitsAmong(s.GetVoters()...):
+			c.fail(fmt.Sprintf("shard %d", s.GetShard()), "it has no leader, and one of its voters waits to be admitted", "follow the advice for that voter's process")
+		default:
 			c.fail(fmt.Sprintf("shard %d", s.GetShard()), "it has no leader, although a quorum of its voters responds",
 				"run doctor again in ten seconds; if this persists, check the logs of "+strings.Join(s.GetVoters(), ", ")+
 					" for why elections fail. If they have lost their disks, see docs/operate/disasters.md")
