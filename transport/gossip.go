@@ -53,6 +53,7 @@ type Gossip struct {
 	mu      sync.Mutex
 	senders map[string]*gossipSender
 	heard   map[string]time.Time // when each node was last heard from
+	names   map[string]string    // see SetHostName
 	closed  bool
 }
 
@@ -85,7 +86,7 @@ func NewGossip(cfg GossipConfig) (*Gossip, error) {
 	g := &Gossip{
 		cfg: cfg, advertise: advertise,
 		packets: make(chan *memberlist.Packet, 256), streams: make(chan net.Conn),
-		senders: map[string]*gossipSender{}, heard: map[string]time.Time{},
+		senders: map[string]*gossipSender{}, heard: map[string]time.Time{}, names: map[string]string{},
 	}
 	g.ctx, g.cancel = context.WithCancel(context.Background())
 	g.cache = newConnCache(func(ctx context.Context, key connKey) (*Conn, error) {
@@ -219,9 +220,9 @@ func (g *Gossip) sendOne(sender *gossipSender, packet gossipPacket) {
 	}
 }
 
-// conn returns the connection to addr. If node is not empty, the peer must have that
+// connAt returns the connection to addr. If node is not empty, the peer must have that
 // name.
-func (g *Gossip) conn(ctx context.Context, addr, node string) (*Conn, error) {
+func (g *Gossip) connAt(ctx context.Context, addr, node string) (*Conn, error) {
 	conn, err := g.cache.get(ctx, connKey{peer: addr, alpn: ALPNGossip})
 	if err != nil {
 		return nil, err

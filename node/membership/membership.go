@@ -31,6 +31,12 @@ type hearer interface {
 	Heard(node string) time.Time
 }
 
+// namer is an optional interface of a Transport that can reach a node by its host name.
+// *transport.Gossip implements it.
+type namer interface {
+	SetHostName(node, addr string)
+}
+
 // Peer is a seed node through which to join the cluster.
 type Peer struct {
 	Node string
@@ -139,6 +145,7 @@ func New(cfg Config) (*Membership, error) {
 	if transport, ok := cfg.Transport.(hearer); ok {
 		m.table.transport = transport
 	}
+	m.table.names, _ = cfg.Transport.(namer)
 	first, err := m.own.encode()
 	if err != nil {
 		return nil, fmt.Errorf("open membership: %w", err)

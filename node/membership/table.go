@@ -21,6 +21,8 @@ type table struct {
 	// transport, if not nil, reports when any traffic last arrived from a node. That
 	// shows that the node is alive even if it has not responded to a probe.
 	transport hearer
+	// names, if not nil, is told the mesh addresses of the live members.
+	names namer
 	// wake signals that events are queued.
 	wake chan struct{}
 
@@ -85,10 +87,21 @@ func (t *table) note(n *memberlist.Node, kind Kind) {
 		r.member.Leads = nil
 	default: // the metadata is all that changed
 	}
+	if r.member.State == StateAlive {
+		t.setHostName(n.Name, r.member.Mesh)
+	} else {
+		t.setHostName(n.Name, "")
+	}
 	t.events = append(t.events, Event{Kind: kind, Member: r.member.clone()})
 	select {
 	case t.wake <- struct{}{}:
 	default:
+	}
+}
+
+func (t *table) setHostName(node, addr string) {
+	if t.names != nil {
+		t.names.SetHostName(node, addr)
 	}
 }
 
@@ -107,6 +120,9 @@ func (t *table) NotifyPingComplete(n *memberlist.Node, rtt time.Duration, _ []by
 // the old address. NotifyConflict then makes runJoin announce the new address again.
 func (t *table) NotifyConflict(known, _ *memberlist.Node) {
 	if known.Name != t.self {
+		// memberlist ignores the node's announcements until the old address has failed, so the
+		// host name must not hide that failure.
+		t.setHostName(known.Name, "")
 		return
 	}
 	now := t.now()
