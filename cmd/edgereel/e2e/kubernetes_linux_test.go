@@ -55,6 +55,7 @@ func TestLong_Kubernetes(t *testing.T) {
 		{"upgrade", c.upgrade},
 		{"delete a voter's pod", c.deletePod},
 		{"kill a voter", c.killVoter},
+		{"reboot with a region down", c.rebootWithRegionDown},
 		{"rotate the CA", c.rotateCA},
 		{"replace a lost volume", c.replaceVolume},
 		{"run the drill", c.drill},
@@ -177,6 +178,10 @@ func (c *kubeCluster) await(check func() error) {
 	})
 }
 
+func podIsReady(pod manifest) bool {
+	return pod.text("metadata.deletionTimestamp") == "" && len(having(having(pod.list("status.conditions"), "type", "Ready"), "status", "True")) > 0
+}
+
 // awaitPods waits until a component has one of the given numbers of pods, and all are ready.
 func (c *kubeCluster) awaitPods(component string, counts ...int) {
 	c.t.Helper()
@@ -186,7 +191,7 @@ func (c *kubeCluster) awaitPods(component string, counts ...int) {
 			return err
 		}
 		for _, pod := range pods.list("items") {
-			if pod.text("metadata.deletionTimestamp") != "" || len(having(having(pod.list("status.conditions"), "type", "Ready"), "status", "True")) == 0 {
+			if !podIsReady(pod) {
 				return fmt.Errorf("%s is not ready", pod.name())
 			}
 			if status := pod.list("status.containerStatuses")[0]; status.number("restartCount") > 0 {
@@ -203,6 +208,11 @@ func (c *kubeCluster) awaitPods(component string, counts ...int) {
 func (c *kubeCluster) awaitHealthy() {
 	c.t.Helper()
 	c.awaitPods("voter", len(kubeRegions))
+	c.awaitDoctor()
+}
+
+func (c *kubeCluster) awaitDoctor() {
+	c.t.Helper()
 	c.await(func() error {
 		_, err := c.try("edgereel doctor")
 		return err
