@@ -73,8 +73,8 @@ const (
 	OldFolder Kind = "old folder"
 	// Clone starts a copy of the node on another host, from its current disk or, if Fault.Persisted
 	// is set, an older one. Fault.KeepUnsynced modulo 5 selects the situation: every voter is copied
-	// (0), the copy reaches only a peer that has lost the original (1) or all other voters (2), or
-	// the original is stopped (3) or isolated (4). Plan never draws it.
+	// (0), the copy reaches only the original's last peer (1) or a peer that has lost all voters but
+	// the original (2), or the original is stopped (3) or isolated (4). Plan never draws it.
 	Clone Kind = "clone"
 	// Skew sets the node's clock an hour ahead or back. Drift makes it run fast.
 	Skew  Kind = "skew"
