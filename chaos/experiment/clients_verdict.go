@@ -24,7 +24,7 @@ func (r *Result) measureClients() {
 	}
 }
 
-// judgeClients checks that every player was measured and served, and limits the handshakes.
+// judgeClients checks that every player was measured and served.
 func (r *Result) judgeClients(s *scenario.Scenario, worse func(Verdict, string, ...any)) {
 	c := r.Timeline.Clients
 	if c == nil || len(c.Wallets) != s.Load.Players || len(c.Handshakes) == 0 {
@@ -37,9 +37,6 @@ func (r *Result) judgeClients(s *scenario.Scenario, worse func(Verdict, string, 
 	for _, f := range r.Faults {
 		if f.Clients.Unserved > 0 {
 			worse(SLOMissed, "%d players played no step in the %.0f s after %s at %.1f s", f.Clients.Unserved, f.Clients.Seconds, f.Fault, f.AtSeconds)
-		}
-		if made, limit := f.Clients.QUICPerPlayer+f.Clients.TCPPerPlayer, s.SLO.HandshakesPerPlayer; limit > 0 && made > limit {
-			worse(SLOMissed, "the clients started %.2f handshakes per player after %s at %.1f s; the limit is %g", made, f.Fault, f.AtSeconds, limit)
 		}
 	}
 }

@@ -40,7 +40,7 @@ func TestOwnClients_Verdict(t *testing.T) {
 		"nobody played":               {func(e *evidence) { e.records = e.records[:2] }, Aborted, "no player was active"},
 		"a player is not listed":      {func(e *evidence) { e.timeline.Clients.Wallets = []string{"a"} }, Aborted, "not all measured"},
 		"no handshake was counted":    {func(e *evidence) { e.timeline.Clients.Handshakes = nil }, Aborted, "not all measured"},
-		"the client was shared":       {func(e *evidence) { e.timeline.Clients = nil }, SLOMissed, "not all measured"},
+		"the client was shared":       {func(e *evidence) { e.timeline.Clients = nil }, Aborted, "not all measured"},
 	} {
 		e := &evidence{scenario: s, timeline: Timeline{
 			EndedNS: seconds(40), Cluster: &Cluster{},

@@ -1,7 +1,6 @@
 package experiment
 
 import (
-	"fmt"
 	"slices"
 	"sort"
 	"time"
@@ -196,16 +195,4 @@ func (o *Outage) leaderless(since []Event, until int64) {
 			}
 		}
 	}
-}
-
-// leaderlessTooLong describes each period in which a shard had no leader for longer
-// than limit.
-func (t *Timeline) leaderlessTooLong(limit time.Duration) (told []string) {
-	for _, e := range t.Events {
-		if without := time.Duration(e.LeaderlessNS); limit > 0 && without > limit {
-			told = append(told, fmt.Sprintf("shard %d had no leader for %d ms until %.1f s; the limit is %s",
-				e.Shard, without.Milliseconds(), time.Duration(e.AtNS-t.BeganNS).Seconds(), limit))
-		}
-	}
-	return told
 }

@@ -55,8 +55,8 @@ func TestGaps(t *testing.T) {
 	if g := r.Gaps; g.Fault != (Spread{3, 1700, 3700, 3700}) || g.Return.Count != 4 || g.Leaderless.MaxMS != 3400 || g.Usual.P50MS != 100 || g.Noticed != 1 {
 		t.Errorf("%+v", g)
 	}
-	if told := r.Timeline.leaderlessTooLong(2 * time.Second); len(told) != 1 || !strings.Contains(told[0], "shard 1 had no leader for 3400 ms until 23.5 s") {
-		t.Errorf("%q", told)
+	if o := r.Timeline.leaderlessObjective(2 * time.Second); !strings.Contains(o.Reason, "shard 1 had no leader for 3400 ms until 23.5 s") {
+		t.Errorf("%+v", o)
 	}
 }
 

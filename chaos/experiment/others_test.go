@@ -4,7 +4,6 @@ import (
 	"testing"
 
 	"github.com/edgereel/edgereel/chaos/history"
-	"github.com/edgereel/edgereel/chaos/scenario"
 )
 
 // TestOthers: who lost the majority of his shard is no measure of how the others fare.
@@ -38,18 +37,5 @@ func TestOthers(t *testing.T) {
 	}
 	if lost := r.Timeline.orphaned(shards); !lost[1] || lost[2] {
 		t.Errorf("%v", lost)
-	}
-}
-
-// A p99 of no operations is 0, and must not pass for a good one.
-func TestOthers_NobodyAnswered(t *testing.T) {
-	s := &scenario.Scenario{}
-	s.SLO.OthersP99 = 2
-	for count, want := range map[int]int{0: 1, 5: 0} {
-		r, missed := &Result{Others: Others{QuietP99MS: 10, Count: count}}, 0
-		r.expectations(&evidence{scenario: s}, func(Verdict, string, ...any) { missed++ })
-		if missed != want {
-			t.Errorf("%d operations: %d goals are missed, want %d", count, missed, want)
-		}
 	}
 }

@@ -58,6 +58,8 @@ type Result struct {
 	P50MS        float64 `json:"p50_ms"`
 	P99MS        float64 `json:"p99_ms"`
 
+	// Objectives has an entry for each limit that the scenario sets. A run passes only if all are met.
+	Objectives []Objective `json:"objectives"`
 	Invariants []Invariant `json:"invariants"`
 	Faults     []Outage    `json:"faults"`
 	RTO        Spread      `json:"rto"`
@@ -296,26 +298,17 @@ func (r *Result) conclude(e *evidence) {
 	if e.scenario.Load.OwnClients {
 		r.judgeClients(e.scenario, worse)
 	}
+	r.Objectives = r.objectives(e.scenario.SLO)
+	for _, o := range r.Objectives {
+		// If the run has already failed, that explains why nothing was measured.
+		if !o.Met && (o.Examined || verdict == Pass) {
+			worse(SLOMissed, "%s", o.Reason)
+		}
+	}
 	r.Verdict, r.ExitCode = verdict, verdict.ExitCode()
 }
 
 func (r *Result) expectations(e *evidence, worse func(Verdict, string, ...any)) {
-	slo := e.scenario.SLO
-	if limit := time.Duration(slo.RTOP99); limit > 0 && r.RTO.P99MS > milliseconds(limit) {
-		worse(SLOMissed, "recovery took %.0f ms in the 99th percentile; the limit is %s", r.RTO.P99MS, limit)
-	}
-	if limit := time.Duration(slo.RTOMax); limit > 0 && r.RTO.MaxMS > milliseconds(limit) {
-		worse(SLOMissed, "recovery took up to %.0f ms; the limit is %s", r.RTO.MaxMS, limit)
-	}
-	for _, text := range e.timeline.leaderlessTooLong(time.Duration(slo.Leaderless)) {
-		worse(SLOMissed, "%s", text)
-	}
-	if slo.OthersP99 > 0 && r.Others.Count == 0 {
-		worse(SLOMissed, "no player whose shard kept its majority was answered while a fault lasted")
-	}
-	if o := r.Others; slo.OthersP99 > 0 && o.FaultP99MS > slo.OthersP99*o.QuietP99MS {
-		worse(SLOMissed, "players whose shard kept its majority waited %.0f ms in the 99th percentile, %.0f ms before the faults; %g times as long is allowed", o.FaultP99MS, o.QuietP99MS, slo.OthersP99)
-	}
 	for _, f := range r.Faults {
 		if e.scenario.Expect == scenario.RefusedThenResumes && f.AckedDuring > 0 {
 			worse(MoneyBroken, "%d operations were acknowledged without a majority, in %s at %.1f s", f.AckedDuring, f.Fault, f.AtSeconds)

@@ -45,7 +45,7 @@ func TestOutages(t *testing.T) {
 // pass.
 func TestConclude(t *testing.T) {
 	sound := func() (*Result, *evidence) {
-		return &Result{AckedPercent: 99, Invariants: []Invariant{{ID: "I1"}}, Faults: []Outage{{RTO: Spread{Count: 1}}}},
+		return &Result{AckedPercent: 99, RTO: Spread{Count: 1}, Invariants: []Invariant{{ID: "I1"}}, Faults: []Outage{{RTO: Spread{Count: 1}}}},
 			&evidence{scenario: &scenario.Scenario{Expect: scenario.Continues, SLO: scenario.SLO{RTOP99: scenario.Duration(time.Second)}}, copies: []verify.Node{nil}}
 	}
 	for name, tc := range map[string]struct {
@@ -81,6 +81,7 @@ func TestConclude(t *testing.T) {
 	} {
 		r, e := sound()
 		tc.change(r, e)
+		r.Timeline = e.timeline
 		r.conclude(e)
 		if r.Verdict != tc.want || r.ExitCode != tc.want.ExitCode() || (r.Verdict == Pass) != (len(r.Reasons) == 0) {
 			t.Errorf("%s: %s %v", name, r.Verdict, r.Reasons)
