@@ -35,6 +35,7 @@ const (
 	EqualChains  Invariant = 8
 	ReadsInOrder Invariant = 10
 	WholeRounds  Invariant = 15
+	TrueRefusals Invariant = 16
 )
 
 // invariants maps each invariant to its description and the checks that detect
@@ -53,6 +54,7 @@ var invariants = map[Invariant]struct {
 	EqualChains:  {"all replicas have the same chain", []string{Chain}},
 	ReadsInOrder: {"no client reads back in time", []string{Order}},
 	WholeRounds:  {"every round has its own number, module, evaluation and price", []string{Round}},
+	TrueRefusals: {"no request is refused for a reason that the ledger contradicts", []string{FalseRefusal}},
 }
 
 // Invariants returns every invariant except the placeholder Unnamed, in numeric order.

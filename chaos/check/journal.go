@@ -47,6 +47,7 @@ type Fact struct {
 	free       *freeFact
 	carry      *carryFact
 	prize      *prizeFact
+	session    *sessionFact
 	// operatorWide is true if the transaction ID must be unique per operator and
 	// shard, rather than per wallet.
 	operatorWide bool
@@ -172,6 +173,9 @@ func (c *ChainReader) Read(r *wallet.Record) (*Fact, error) {
 	if fact != nil {
 		fact.unapproved = unapproved
 		fact.fault, fact.operatorWide = c.prices.judge(op, result), c.operatorWide
+		if o, opens := op.(*wallet.OpenSession); opens && c.bets.Complete { // a part of a journal may lack prices
+			fact.session = &sessionFact{o.Game, c.prices}
+		}
 	} else if unapproved != "" {
 		return nil, fmt.Errorf("record %d: %s", r.Seq, unapproved)
 	}

@@ -26,6 +26,8 @@ type Ledger struct {
 	last     map[string]*walletState
 	problems []Problem
 	partial  bool // some operations were skipped
+	// operations counts all that were added, and steps the game steps among them.
+	operations, steps int
 }
 
 // walletState is a wallet's state after the most recent operation passed to
@@ -54,6 +56,9 @@ func (l *Ledger) Add(f *Fact) {
 		return
 	}
 	l.follow(f)
+	if l.operations++; f.Class == classStep {
+		l.steps++
+	}
 	if l.Keep != nil && !l.Keep(f.Wallet) {
 		return
 	}
@@ -77,6 +82,7 @@ func (l *Ledger) Skip() {
 // added to either Ledger afterwards.
 func (l *Ledger) Merge(other *Ledger) {
 	l.problems, l.keyless = append(l.problems, other.problems...), append(l.keyless, other.keyless...)
+	l.operations, l.steps = l.operations+other.operations, l.steps+other.steps
 	for id, state := range other.last {
 		if before := l.last[id]; before != nil {
 			l.problems = append(l.problems, Problem{

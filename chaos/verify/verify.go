@@ -85,6 +85,8 @@ type Config struct {
 	// contains every operation on them. Alone asserts that the cluster has no other
 	// wallets.
 	Opened, Alone bool
+	// Refusals also compares the reasons for the refusals in a Complete history with the journal.
+	Refusals bool
 	// CatchUp is how long to wait for lagging replicas. A replica that still lags is
 	// then verified up to its own last operation. The default is 10 s.
 	CatchUp time.Duration
@@ -179,6 +181,9 @@ type Report struct {
 	Found []check.Problem `json:"-"`
 	// Compared are the names of the nodes whose replicas were compared, by shard.
 	Compared map[uint32][]string `json:"-"`
+	// Examined is the number of operations that each invariant was checked on. It is nil unless
+	// Config.Opened is set.
+	Examined map[check.Invariant]int `json:"-"`
 }
 
 // Replica is one node's copy of a shard.
@@ -275,6 +280,9 @@ func verifyOnce(ctx context.Context, cfg Config) (*Report, error) {
 	}
 	report.conclude(shards, append(report.compareHistory(cfg, shards), inPots...))
 	report.cover(shards, goal)
+	if cfg.Opened {
+		report.countExamined()
+	}
 	report.Totals = sumTotals(shards)
 	if cfg.Checkpoint != "" && report.balanced() && check.Count(report.Found, check.WrittenOff) == len(report.Found) {
 		if err := saved.replace(cfg.Checkpoint, shards); err != nil {
@@ -307,7 +315,7 @@ func (r *Report) compareHistory(cfg Config, shards []*inspection) []check.Proble
 	}
 	evidence := check.Compare(cfg.History, ledger)
 	r.Acknowledged = evidence.Acknowledged()
-	return append(problems, judge(evidence, ledger, &cfg)...)
+	return append(problems, r.judge(evidence, ledger, &cfg)...)
 }
 
 // withoutShard returns a history without the wallets of one shard.
@@ -323,7 +331,8 @@ func withoutShard(records []history.Record, shard uint32) []history.Record {
 
 // judge checks the history against the ledger. The checks only read, so they run
 // concurrently.
-func judge(e *check.Evidence, ledger *check.Ledger, cfg *Config) []check.Problem {
+func (r *Report) judge(e *check.Evidence, ledger *check.Ledger, cfg *Config) []check.Problem {
+	settle, requests := sync.OnceValue(e.Settle), 0
 	checks := []func() []check.Problem{
 		ledger.Problems,
 		e.Durable,
@@ -338,8 +347,14 @@ func judge(e *check.Evidence, ledger *check.Ledger, cfg *Config) []check.Problem
 			return nil
 		},
 		func() []check.Problem {
-			settled := e.Settle()
+			settled := settle()
 			return append(check.InOrder(settled), check.Linearizable(settled, check.LinearConfig{Complete: cfg.Complete})...)
+		},
+		func() (problems []check.Problem) {
+			if cfg.Refusals && cfg.Complete {
+				problems, requests = e.Refusals(settle())
+			}
+			return problems
 		},
 	}
 	found := make([][]check.Problem, len(checks))
@@ -348,6 +363,10 @@ func judge(e *check.Evidence, ledger *check.Ledger, cfg *Config) []check.Problem
 		work.Go(func() { found[i] = one() })
 	}
 	work.Wait()
+	if cfg.Opened {
+		r.Examined = e.Examined(settle())
+		r.Examined[check.TrueRefusals] = requests
+	}
 	return slices.Concat(found...)
 }
 
@@ -383,6 +402,19 @@ func (r *Report) conclude(shards []*inspection, problems []check.Problem) {
 	r.Found = problems
 	r.Problems = append(r.Problems, problems[:min(len(problems), maxProblems)]...)
 	r.OK = len(problems) == 0 && r.balanced()
+}
+
+// countExamined adds the invariants that this package checks itself to r.Examined.
+func (r *Report) countExamined() {
+	r.Examined[check.NoReroll] = max(r.Replayed, r.Revealed)
+	for _, s := range r.Shards {
+		if s.Replicas > 0 {
+			r.Examined[check.ZeroSum] += int(s.ShardSeq)
+		}
+		if s.Replicas > 1 {
+			r.Examined[check.EqualChains] += int(s.ShardSeq)
+		}
+	}
 }
 
 // balanced reports whether the replicas of every shard agree and sum to zero.
