@@ -8,6 +8,11 @@
 // Each bug is one if statement in the product's own code. Without the build tag
 // "mutants", its condition is a false constant and the compiler removes it.
 //
+// # Real processes
+//
+// A node that is built with the same tag enables the mutant that $CHAOS_MUTANT names.
+// TestLong_Mutants in package experiment uses that to test `edgereel-chaos run`.
+//
 // # Adding a mutant
 //
 // In the affected package, add a constant to mutants_off.go, a variable to

@@ -252,7 +252,7 @@ func (r *Result) judge(ctx context.Context, c *Cluster, people *workload, record
 		r.violation("%v", err)
 	}
 	report, err := verify.Ledger(ctx, verify.Config{
-		Client: asker, Nodes: names, Token: c.OperatorToken(), History: records, Complete: true, Modules: played,
+		Client: asker, Nodes: names, Token: c.OperatorToken(), History: records, Complete: true, Refusals: true, Modules: played,
 	})
 	if err != nil {
 		r.violation("the ledger could not be verified: %v", err)

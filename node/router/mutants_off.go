@@ -2,10 +2,21 @@
 
 package router
 
-import "github.com/edgereel/edgereel/node/leader"
+import (
+	"context"
 
-// mutantDoubleSettlement is a deliberate bug that the chaos suite must detect. It is a
-// variable only in builds with the tag mutants.
-const mutantDoubleSettlement = false
+	"google.golang.org/protobuf/proto"
+
+	"github.com/edgereel/edgereel/node/leader"
+)
+
+// These flags guard deliberate bugs, which a normal build compiles out. See package chaos/mutants.
+const (
+	mutantDoubleSettlement = false
+	mutantStaleRead        = false
+	mutantFalseRefusal     = false
+)
+
+func mutantLeaderless(context.Context, Local, leader.Call, proto.Message) error { return nil }
 
 func mutantAnew(call leader.Call) leader.Call { return call }

@@ -3,19 +3,21 @@
 package router
 
 import (
+	"context"
+
 	"google.golang.org/protobuf/proto"
 
+	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/node/leader"
 )
 
-// mutantDoubleSettlement enables a deliberate bug that the chaos suite must detect. It
-// is set before the first node is created and is read-only afterwards.
-var mutantDoubleSettlement bool
+// See mutants_off.go. These variables are set before the first node is created.
+var mutantDoubleSettlement, mutantStaleRead, mutantFalseRefusal bool
 
 // Mutants returns the switches for this package's deliberate bugs, by name.
 func Mutants() map[string]*bool {
-	return map[string]*bool{"double-settlement": &mutantDoubleSettlement}
+	return map[string]*bool{"double-settlement": &mutantDoubleSettlement, "stale-read": &mutantStaleRead, "false-refusal": &mutantFalseRefusal}
 }
 
 // mutantAnew changes a payment's transaction ID, so that a retry looks like a new
@@ -29,4 +31,24 @@ func mutantAnew(call leader.Call) leader.Call {
 		req.TransactionId += "-again"
 	}
 	return call
+}
+
+// mutantLeaderless responds to a call for which no leader is known. It leaves a read to the local
+// replica, or takes the unknown balance for an empty one.
+func mutantLeaderless(ctx context.Context, local Local, call leader.Call, res proto.Message) error {
+	switch call.Request.(type) {
+	case *edgereelv1.GetWalletRequest, *edgereelv1.OperatorGetWalletRequest:
+		if mutantStaleRead && local != nil {
+			answer, err := local.Serve(ctx, call)
+			if err == nil {
+				proto.Merge(res, answer)
+			}
+			return err
+		}
+	case *edgereelv1.PlayRequest, *edgereelv1.WithdrawRequest:
+		if mutantFalseRefusal {
+			return api.Refuse("insufficient_funds", "the balance is 0")
+		}
+	}
+	return unreachable("the shard has no leader now")
 }

@@ -233,6 +233,8 @@ func timeoutOf(procedure string, isRetry bool) time.Duration {
 
 func (r *Router) attempt(ctx context.Context, node string, local Local, leaderCtx context.Context, timeout time.Duration, shard Shard, procedure string, call leader.Call, res proto.Message) error {
 	switch {
+	case node == "" && (mutantStaleRead || mutantFalseRefusal):
+		return mutantLeaderless(ctx, local, call, res)
 	case node == "":
 		return unreachable("the shard has no leader now")
 	case node == r.cfg.Node && local != nil:

@@ -36,8 +36,8 @@ func Main(m *testing.M) {
 	inputs.Watch(m).Run()
 }
 
-// Path builds a command on first use, and returns its path. The name edgereel-faults
-// stands for edgereel with the build tag "faults". With -short, it skips the test.
+// Path builds a command on first use, and returns its path. The names edgereel-faults and
+// edgereel-mutants stand for edgereel with that build tag. With -short, it skips the test.
 func Path(t *testing.T, name string) string {
 	t.Helper()
 	if testing.Short() {
@@ -52,10 +52,11 @@ func Path(t *testing.T, name string) string {
 	if _, err := os.Stat(path); err == nil {
 		return path
 	}
-	command, faults := strings.CutSuffix(name, "-faults")
-	tags, source := "-tags=", module+"/cmd/"+command
-	if faults {
-		tags += "faults"
+	tags, source := "-tags=", module+"/cmd/"+name
+	for _, tag := range []string{"faults", "mutants"} {
+		if command, tagged := strings.CutSuffix(source, "-"+tag); tagged {
+			tags, source = tags+tag, command
+		}
 	}
 	inputs.Packages(t, tags, source)
 	if out, err := exec.CommandContext(t.Context(), "go", "build", "-buildvcs=false", tags, "-ldflags=-w", "-o", path, source).CombinedOutput(); err != nil {
