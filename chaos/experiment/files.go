@@ -41,6 +41,8 @@ type Environment struct {
 	CPUs   int    `json:"cpus"`
 	// Replay is the command that repeats the run.
 	Replay string `json:"replay"`
+	// Runner is the version of edgereel-chaos that made the run. It is missing up to v0.6.0.
+	Runner string `json:"runner,omitempty"`
 }
 
 // Timeline is the chronological record of a run's events.
@@ -62,6 +64,8 @@ type Timeline struct {
 	Pots []prizes.Display `json:"pots,omitempty"`
 	// Lag has a sample for each second of the load. Runs of v0.5.0 and older have none.
 	Lag []LagSample `json:"lag,omitempty"`
+	// Observed is the part of the layout that the nodes reported. It is missing up to v0.6.0.
+	Observed Layout `json:"observed,omitzero"`
 }
 
 // Kinds of events.
@@ -99,6 +103,9 @@ type Event struct {
 	// LeaderlessNS is how long no node had reported itself as the shard's leader
 	// before this event.
 	LeaderlessNS int64 `json:"leaderless_ns,omitempty"`
+	// AckedPerSecond and P99MS are the measurements of EventSteady.
+	AckedPerSecond float64 `json:"acked_per_second,omitempty"`
+	P99MS          float64 `json:"p99_ms,omitempty"`
 	// Moves is set for EventMoves.
 	Moves *Moves `json:"moves,omitempty"`
 }

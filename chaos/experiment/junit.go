@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"strings"
+	"time"
 )
 
 type junitSuite struct {
@@ -12,6 +13,8 @@ type junitSuite struct {
 	Name     string      `xml:"name,attr"`
 	Tests    int         `xml:"tests,attr"`
 	Failures int         `xml:"failures,attr"`
+	Skipped  int         `xml:"skipped,attr"`
+	Began    string      `xml:"timestamp,attr"`
 	Seconds  string      `xml:"time,attr"`
 	Cases    []junitCase `xml:"testcase"`
 }
@@ -20,6 +23,7 @@ type junitCase struct {
 	Name    string        `xml:"name,attr"`
 	Class   string        `xml:"classname,attr"`
 	Failure *junitFailure `xml:"failure,omitempty"`
+	Skipped *junitFailure `xml:"skipped,omitempty"`
 }
 
 type junitFailure struct {
@@ -30,7 +34,7 @@ type junitFailure struct {
 // writeJUnit writes the verdict as JUnit XML for CI systems, with one test case per
 // invariant and one for the overall verdict.
 func (f runDir) writeJUnit(r *Result) error {
-	suite := junitSuite{Name: r.Scenario, Seconds: fmt.Sprintf("%.1f", r.Seconds)}
+	suite := junitSuite{Name: r.Scenario, Began: time.UnixMilli(r.BeganAtMS).UTC().Format("2006-01-02T15:04:05"), Seconds: fmt.Sprintf("%.1f", r.Seconds)}
 	add := func(name string, failure *junitFailure) {
 		suite.Cases = append(suite.Cases, junitCase{Name: name, Class: "edgereel-chaos." + r.Scenario, Failure: failure})
 		if suite.Tests++; failure != nil {
@@ -43,6 +47,10 @@ func (f runDir) writeJUnit(r *Result) error {
 			failure = &junitFailure{Message: fmt.Sprintf("broken %d times", i.Violations), Text: i.Example}
 		}
 		add(i.ID+" "+i.Name, failure)
+		if failure == nil && i.Examined == 0 {
+			suite.Skipped++
+			suite.Cases[len(suite.Cases)-1].Skipped = &junitFailure{Message: "no operation was examined"}
+		}
 	}
 	var failure *junitFailure
 	if r.Verdict != Pass {

@@ -74,9 +74,9 @@ func (m *meter) answered() map[string]int {
 	return counts
 }
 
-// unsteady returns the reason why the cluster is not in the steady state that h
-// defines, or "" if it is. It looks at the acknowledgements since now - h.For.
-func (m *meter) unsteady(h scenario.Hypothesis) string {
+// judge measures the acknowledgements since now - h.For. It also returns the reason why the
+// cluster is not in the steady state that h defines, or "" if it is.
+func (m *meter) judge(h scenario.Hypothesis) (rate float64, p99 time.Duration, why string) {
 	span := time.Duration(h.For)
 	since := time.Now().Add(-span)
 	m.mu.Lock()
@@ -90,16 +90,16 @@ func (m *meter) unsteady(h scenario.Hypothesis) string {
 	}
 	m.mu.Unlock()
 	slices.Sort(times)
-	rate := float64(len(times)) / span.Seconds()
-	switch p99 := stats.Quantile(times, 99); {
+	rate = float64(len(times)) / span.Seconds()
+	switch p99 = stats.Quantile(times, 99); {
 	case len(times) == 0:
-		return fmt.Sprintf("nothing was acknowledged within %s", span)
+		why = fmt.Sprintf("nothing was acknowledged within %s", span)
 	case young:
-		return fmt.Sprintf("operations have been acknowledged for less than %s", span)
+		why = fmt.Sprintf("operations have been acknowledged for less than %s", span)
 	case rate < h.AckedPerSecond:
-		return fmt.Sprintf("%.1f operations per second were acknowledged; the steady state requires %.1f", rate, h.AckedPerSecond)
+		why = fmt.Sprintf("%.1f operations per second were acknowledged; the steady state requires %.1f", rate, h.AckedPerSecond)
 	case h.P99 > 0 && p99 > time.Duration(h.P99):
-		return fmt.Sprintf("the 99th percentile is %s; the steady state allows %s", p99.Round(time.Millisecond), h.P99)
+		why = fmt.Sprintf("the 99th percentile is %s; the steady state allows %s", p99.Round(time.Millisecond), h.P99)
 	}
-	return ""
+	return rate, p99, why
 }

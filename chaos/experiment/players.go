@@ -37,6 +37,7 @@ func (r *run) startPlayers(ctx context.Context) <-chan error {
 		return done
 	}
 	cfg, l := r.workload(group, seats, r.game()), r.cfg.Scenario.Load
+	defer r.startBanking(ctx, seats)
 	if !l.OwnClients {
 		go func() { done <- usual(ctx, cfg) }()
 		return done
@@ -116,6 +117,9 @@ func (r *run) recordPlay(rec history.Record) {
 // It bypasses the meter, so that the steady state cannot hold before anyone plays.
 func (r *run) recordSetup(rec history.Record) {
 	r.walletShards.Store(rec.Wallet, rec.Shard)
+	if rec.Kind == history.KindDeposit {
+		r.funded.Store(rec.Wallet, nil)
+	}
 	r.record(rec)
 }
 

@@ -18,6 +18,7 @@ import (
 	"github.com/edgereel/edgereel/chaos/load"
 	"github.com/edgereel/edgereel/chaos/scenario"
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/internal/util/stamp"
 	"github.com/edgereel/edgereel/internal/util/wait"
 )
 
@@ -90,6 +91,10 @@ type run struct {
 	groups atomic.Uint64
 	// walletShards maps each funded wallet to its shard.
 	walletShards sync.Map
+	// funded has the wallets into which the runner has deposited, which are not seamless.
+	funded sync.Map
+	// banking has the goroutine that reads wallets and makes payments.
+	banking sync.WaitGroup
 	// own is true if the cluster was started for this run.
 	own bool
 	// absent has the names of the nodes in access that have not joined yet or have left.
@@ -107,6 +112,8 @@ type run struct {
 	leaders  map[uint32]leader
 	// latest has the last status of each node that has responded.
 	latest statuses
+	// responded has the nodes that have responded since the last LagSample.
+	responded map[string]bool
 	// guestSeats holds the players that faults have yet to add.
 	guestSeats []load.Seat
 }
@@ -160,7 +167,7 @@ func (r *run) perform(ctx context.Context, open func(context.Context) error) (er
 	}
 	err = f.writeJSON(environmentFile, Environment{
 		Schema: Schema, Seed: r.cfg.Seed, Build: r.cfg.Build, Go: runtime.Version(), OS: runtime.GOOS + "/" + runtime.GOARCH,
-		CPUs: runtime.NumCPU(), Replay: r.cfg.Replay,
+		CPUs: runtime.NumCPU(), Replay: r.cfg.Replay, Runner: stamp.Release,
 	})
 	if err != nil {
 		return err
@@ -248,11 +255,13 @@ func (r *run) play(ctx context.Context) error {
 	r.members()
 	done := r.startPlayers(playing)
 	if r.steady(ctx, steadyLimit) {
+		r.noteLinks()
 		r.faults(ctx)
 		r.steady(ctx, time.Duration(r.cfg.Scenario.Heal.Within))
 	}
 	rest()
 	err := <-done
+	r.banking.Wait()
 	stopLooking()
 	watching.Wait()
 	r.potWatchers.Wait()
@@ -297,9 +306,9 @@ func (r *run) steady(ctx context.Context, within time.Duration) bool {
 	ctx, cancel := context.WithTimeout(ctx, within)
 	defer cancel()
 	for {
-		why := r.meter.unsteady(r.cfg.Scenario.Hypothesis)
+		rate, p99, why := r.meter.judge(r.cfg.Scenario.Hypothesis)
 		if why == "" {
-			r.event(Event{Kind: EventSteady, Text: "the steady state holds"})
+			r.event(Event{Kind: EventSteady, Text: "the steady state holds", AckedPerSecond: rate, P99MS: milliseconds(p99)})
 			return true
 		}
 		if !wait.For(ctx, pollInterval) {

@@ -46,6 +46,7 @@ func TestRun(t *testing.T) {
 	if r.Verdict != Pass || r.Acknowledged < 50 || len(r.Faults) != 3 || r.RTO.Count == 0 || r.Revealed == 0 || len(r.Invariants) < 8 {
 		t.Errorf("%+v", r)
 	}
+	checkAuditable(t, r)
 	again, err := Verify(t.Context(), dir)
 	if err != nil {
 		t.Fatal(err)

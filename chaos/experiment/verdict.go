@@ -46,6 +46,8 @@ type Result struct {
 	ExitCode    int         `json:"exit_code"`
 	Reasons     []string    `json:"reasons"`
 	Environment Environment `json:"environment"`
+	Layout      Layout      `json:"layout"`
+	BeganAtMS   int64       `json:"began_at_ms"` // when the load began, in Unix milliseconds
 	Seconds     float64     `json:"seconds"`
 	// BusyPercent is the share of the run in which some process waited for a CPU, or 0
 	// if the operating system does not report it.
@@ -86,6 +88,9 @@ type Result struct {
 	Timeline Timeline         `json:"-"`
 	Records  []history.Record `json:"-"`
 
+	// Played is the scenario of the run.
+	Played *scenario.Scenario `json:"-"`
+
 	// untold describes replicas that are missing or did not provide the data to check.
 	untold []string
 }
@@ -95,6 +100,9 @@ type Invariant struct {
 	ID         string `json:"id"`
 	Name       string `json:"name"`
 	Violations int    `json:"violations"`
+	// Examined is the number of operations that were checked. If it is 0, the run does not show
+	// that the invariant holds.
+	Examined int `json:"examined"`
 	// Example is the first violation.
 	Example string `json:"example,omitempty"`
 }
@@ -129,6 +137,7 @@ func (e *evidence) judge(ctx context.Context) (*Result, error) {
 		Schema: Schema, Scenario: e.scenario.Name, Proves: e.scenario.Proves, Environment: e.environment,
 		Seconds: time.Duration(e.timeline.EndedNS - e.timeline.BeganNS).Seconds(), Reasons: []string{}, Problems: []check.Problem{}, Shards: []verify.Shard{},
 		BusyPercent: e.timeline.BusyPercent, Timeline: e.timeline, Records: e.records,
+		Layout: e.layout(), BeganAtMS: time.Unix(0, e.timeline.BeganNS).UnixMilli(), Played: e.scenario,
 	}
 	r.count(e.records)
 	r.Faults = outages(e.timeline, e.records)
@@ -140,7 +149,10 @@ func (e *evidence) judge(ctx context.Context) (*Result, error) {
 	r.RTO = SpreadOf(r.Faults)
 	r.others(e.cluster().Shards)
 	if len(e.copies) > 0 {
-		report, err := verify.Ledger(ctx, verify.Config{Copies: e.copies, History: e.records, Complete: true, Opened: true, Alone: e.cluster().Own, Modules: modulesOf(e.scenario)})
+		report, err := verify.Ledger(ctx, verify.Config{
+			Copies: e.copies, History: e.records, Complete: true, Opened: true, Alone: e.cluster().Own, Modules: modulesOf(e.scenario),
+			Refusals: e.environment.Runner != "", // an older run keeps its verdict
+		})
 		if err != nil {
 			return nil, err
 		}
@@ -194,7 +206,7 @@ func (r *Result) take(report *verify.Report, records []history.Record) {
 	r.Problems, r.Shards, r.Revealed, r.Unrevealed = report.Problems, report.Shards, report.Revealed, report.Unrevealed
 	byID := map[check.Invariant]*Invariant{}
 	for _, id := range check.Invariants() {
-		byID[id] = &Invariant{ID: id.String(), Name: id.Says()}
+		byID[id] = &Invariant{ID: id.String(), Name: id.Says(), Examined: report.Examined[id]}
 	}
 	amounts := amountsOf(records)
 	for _, p := range report.Found {

@@ -105,7 +105,7 @@ func (c *Clients) PerSecond(records []history.Record, fromNS, untilNS int64) []A
 }
 
 // calls selects the players' records. A history may also contain other players, and the
-// operator's deposits.
+// reads and payments of other clients.
 func (c *Clients) calls(records []history.Record) iter.Seq[*history.Record] {
 	wallets := map[string]bool{}
 	for _, wallet := range c.Wallets {
@@ -113,7 +113,7 @@ func (c *Clients) calls(records []history.Record) iter.Seq[*history.Record] {
 	}
 	return func(yield func(*history.Record) bool) {
 		for i := range records {
-			if r := &records[i]; wallets[r.Wallet] && r.Kind != history.KindDeposit && !yield(r) {
+			if r := &records[i]; wallets[r.Wallet] && r.InSession() && !yield(r) {
 				return
 			}
 		}

@@ -33,6 +33,8 @@ type Result struct {
 type Run struct {
 	Scenario  string             `json:"scenario"`
 	Folder    string             `json:"folder"`
+	BeganAtMS int64              `json:"began_at_ms,omitempty"` // when its load began, in Unix milliseconds
+	Build     string             `json:"build,omitempty"`       // that of its nodes
 	AtSeconds float64            `json:"at_s"`
 	Seconds   float64            `json:"seconds"`
 	Verdict   experiment.Verdict `json:"verdict"`

@@ -140,6 +140,7 @@ func (run *Run) take(dir string, r *experiment.Result) error {
 		return err
 	}
 	run.Verdict, run.Reasons, run.Seconds = r.Verdict, r.Reasons, r.Seconds
+	run.BeganAtMS, run.Build = r.BeganAtMS, r.Environment.Build
 	run.Acknowledged, run.Unknown, run.Refused = r.Acknowledged, r.Unknown, r.Refused
 	run.RPO, run.RTO = r.RPO, r.RTO
 	run.target, run.faults = s.Target, nil
