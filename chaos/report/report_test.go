@@ -45,10 +45,10 @@ func TestDraw(t *testing.T) {
 	if len(v.Bands) != 1 || v.Bands[0].X != 288 || v.Bands[0].Width != 192 {
 		t.Errorf("bands %+v", v.Bands)
 	}
-	if len(v.Lanes) != 2 || len(v.Lanes[0].Bars) != 1 || v.Lanes[0].Bars[0].Width != 384 || v.Lanes[1].Bars[0].X != 384 || v.Lanes[1].Bars[0].Width != 576 {
+	if len(v.Lanes) != 3 || len(v.Lanes[0].Bars) != 0 || v.Lanes[1].Bars[0].Width != 384 || v.Lanes[2].Bars[0].X != 384 || v.Lanes[2].Bars[0].Width != 576 {
 		t.Errorf("lanes %+v", v.Lanes)
 	}
-	if len(v.Charts) != 5 || v.Charts[0].Max != "5 /s" || strings.Count(v.Charts[0].Line, ",") != 11 || v.Charts[1].Max != "10 ms" {
+	if len(v.Charts) != 6 || v.Charts[0].Max() != "5 /s" || len(v.Charts[0].Values) != 10 || v.Charts[3].Max() != "10 ms" {
 		t.Errorf("charts %+v", v.Charts)
 	}
 }
@@ -69,7 +69,7 @@ func TestWrite_ElectionsAndLag(t *testing.T) {
 	r.Verdict, r.Behind = experiment.SLOMissed, map[string]string{"eu-west-1": "late"}
 	r.Timeline.Events[2].Term = 7
 	r.Timeline.Lag = []experiment.LagSample{{AtNS: r.Timeline.BeganNS + 5e9, Operations: map[string]uint64{"eu-west-1": 200, "us-east-1": 100}}}
-	shows("5 in all", "288.0,150.0 384.0,0.0 480.0,150.0", "200 operations", `points="480.0,0.0 "`, `points="480.0,22.0 "`, "not every voter caught up")
+	shows("5 in all", "H384.0V0.0H480.0V90.0", "200 operations", `d="M0.0,0.0H480.0"`, `d="M0.0,16.0H480.0"`, "not every voter caught up")
 }
 
 func TestWrite_OwnClients(t *testing.T) {
@@ -78,8 +78,8 @@ func TestWrite_OwnClients(t *testing.T) {
 	r.PerSecond[500] = load.Activity{QUIC: 200, TCP: 50, Calls: 980, Attempts: 1000}
 	r.Faults[0].Clients = &load.Impact{QUICPerPlayer: 2.41}
 	for i, want := range []string{"200 /s", "50 /s", "1000 /s", "20 /s"} {
-		if c := draw(r).Charts[4+i]; c.Max != want {
-			t.Errorf("%s: the top line is %s, want %s", c.Title, c.Max, want)
+		if c := draw(r).Charts[5+i]; c.Max() != want {
+			t.Errorf("%s: the top line is %s, want %s", c.Title, c.Max(), want)
 		}
 	}
 	var b bytes.Buffer

@@ -3,6 +3,8 @@ package report
 import (
 	"fmt"
 	"io"
+	"slices"
+	"time"
 
 	"github.com/edgereel/edgereel/chaos/experiment"
 	"github.com/edgereel/edgereel/chaos/suite"
@@ -12,9 +14,12 @@ import (
 type suiteView struct {
 	*suite.Result
 	Sentence string
-	Faults   int
-	Minutes  float64
-	Bars     []recoveryBar
+	// Began is when the first run began, and Builds are those of the nodes.
+	Began   string
+	Builds  []string
+	Faults  int
+	Minutes float64
+	Bars    []recoveryBar
 }
 
 // recoveryBar holds the recovery times for one kind of fault, scaled for drawing as a
@@ -39,11 +44,17 @@ func WriteSuite(out io.Writer, r *suite.Result) error {
 	}
 	bad := 0
 	for _, run := range r.Runs {
+		if v.Began == "" && run.BeganAtMS != 0 {
+			v.Began = time.UnixMilli(run.BeganAtMS).UTC().Format(time.DateTime + " MST")
+		}
+		if run.Build != "" && !slices.Contains(v.Builds, run.Build) {
+			v.Builds = append(v.Builds, run.Build)
+		}
 		if run.Verdict != experiment.Pass {
 			bad++
 		}
 	}
-	v.Sentence = fmt.Sprintf("%d operations were acknowledged while faults were injected; every one of them is in the ledgers as acknowledged.", r.Acknowledged)
+	v.Sentence = fmt.Sprintf("%d operations were acknowledged in these runs; every one of them is in the ledgers as acknowledged.", r.Acknowledged)
 	switch {
 	case r.Verdict == experiment.MoneyBroken:
 		v.Sentence = "A money invariant was violated. The directories of the failed runs below contain the evidence."
