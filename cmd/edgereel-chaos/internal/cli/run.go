@@ -143,9 +143,9 @@ func printResult(out io.Writer, dir string, r *experiment.Result) {
 	}
 	fmt.Fprintln(w)
 	printGaps(w, &r.Gaps)
-	fmt.Fprintln(w, "INVARIANT\tBROKEN\tWHAT MUST HOLD")
+	fmt.Fprintln(w, "INVARIANT\tBROKEN\tEXAMINED\tWHAT MUST HOLD")
 	for _, i := range r.Invariants {
-		fmt.Fprintf(w, "%s\t%d\t%s\n", i.ID, i.Violations, i.Name)
+		fmt.Fprintf(w, "%s\t%d\t%d\t%s\n", i.ID, i.Violations, i.Examined, i.Name)
 	}
 	_ = w.Flush()
 	fmt.Fprintf(out, "\n%d acknowledged (%.1f %%), %d unknown, %d refused; lost %d operations; recovery p99 %.0f ms.\n",
