@@ -37,7 +37,7 @@ func (r *run) startPlayers(ctx context.Context) <-chan error {
 		return done
 	}
 	cfg, l := r.workload(group, seats, r.game()), r.cfg.Scenario.Load
-	defer r.startBanking(ctx, seats)
+	defer r.startBanking(ctx, cfg)
 	if !l.OwnClients {
 		go func() { done <- usual(ctx, cfg) }()
 		return done
