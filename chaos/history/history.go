@@ -112,12 +112,6 @@ type Record struct {
 // Mutating reports whether the operation can change the ledger.
 func (r *Record) Mutating() bool { return r.Kind != KindRead }
 
-// InSession reports whether the operation opens, plays or closes a game session. A player makes
-// these calls one at a time, whereas reads and payments may come from other clients.
-func (r *Record) InSession() bool {
-	return r.Kind == KindOpenSession || r.Kind == KindPlay || r.Kind == KindCloseSession
-}
-
 func (r *Record) check() error {
 	switch {
 	case r.Schema != Schema:

@@ -113,7 +113,7 @@ func (c *Clients) calls(records []history.Record) iter.Seq[*history.Record] {
 	}
 	return func(yield func(*history.Record) bool) {
 		for i := range records {
-			if r := &records[i]; wallets[r.Wallet] && r.InSession() && !yield(r) {
+			if r := &records[i]; wallets[r.Wallet] && r.Mutating() && r.Kind != history.KindDeposit && r.Kind != history.KindWithdraw && !yield(r) {
 				return
 			}
 		}
