@@ -100,6 +100,7 @@ func (r *run) openWallets(ctx context.Context, label string, count, concurrency 
 func (r *run) workload(group uint64, seats []load.Seat, game string) load.Config {
 	return load.Config{
 		OutlastCasino: true,
+		Outlast:       time.Duration(r.cfg.Scenario.Heal.Within),
 		Client:        r.access, Seats: seats, Game: game, StakeMinor: r.cfg.StakeMinor, Rounds: 1 << 30, Seed: r.cfg.Seed + group,
 		OperatorToken: r.token, TopUpMinor: fundsMinor, Currency: currency, Think: time.Duration(r.cfg.Scenario.Load.Think),
 		Record: r.recordPlay,

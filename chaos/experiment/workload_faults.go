@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"strconv"
 	"sync/atomic"
+	"time"
 
 	"github.com/edgereel/edgereel/chaos/history"
 	"github.com/edgereel/edgereel/chaos/load"
@@ -59,6 +60,14 @@ func (r *run) guests(ctx context.Context, i scenario.Injection, game string, pla
 	r.guestSeats = r.guestSeats[count:]
 	r.mu.Unlock()
 	cfg := r.workload(r.groups.Add(1), seats, game)
+	// These players may be told to leave in the middle of another fault's outage.
+	var overhang time.Duration
+	for _, other := range r.cfg.Scenario.Plan() {
+		if end := i.At + i.For; other.At <= end+overhang {
+			overhang = max(overhang, other.At+other.For-end)
+		}
+	}
+	cfg.Outlast += overhang
 	return effect{heal: untilHealed(ctx, func(ctx context.Context) error { return play(ctx, cfg) })}
 }
 

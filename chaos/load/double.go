@@ -45,7 +45,7 @@ func Double(ctx context.Context, cfg Config) error {
 	var players sync.WaitGroup
 	for i, seat := range cfg.Seats {
 		players.Go(func() {
-			p := &twin{cfg: &cfg}
+			p := &twin{cfg: &cfg, outlast: persistence{ended: ctx.Done(), grace: cfg.Outlast}}
 			for n, c := range ways {
 				p.ways[n] = make(chan *client.Player, 1)
 				p.ways[n] <- c.Player(seat.Token, seat.Wallet)
@@ -64,9 +64,10 @@ func Double(ctx context.Context, cfg Config) error {
 // a channel that acts as its lock: a caller takes the client out for a call and puts
 // it back afterwards.
 type twin struct {
-	cfg    *Config
-	ways   [2]chan *client.Player
-	copies sync.WaitGroup
+	cfg     *Config
+	ways    [2]chan *client.Player
+	copies  sync.WaitGroup
+	outlast persistence
 }
 
 // playSession plays one game session until the session has to be replaced by one with
@@ -79,6 +80,9 @@ func (p *twin) playSession(ctx context.Context, c *client.Client) error {
 	}
 	first := <-p.ways[0]
 	opened, err := first.OpenSession(calls, p.cfg.Game, key, "double")
+	for p.outlast.again(calls, err) {
+		opened, err = first.OpenSession(calls, p.cfg.Game, key, "double")
+	}
 	p.ways[0] <- first
 	if client.EffectOf(err) == client.NotAppliedRetryable {
 		return nil // the caller retries with a new session
@@ -127,7 +131,7 @@ func (p *twin) steps(ctx context.Context, session string, step uint64) error {
 func (p *twin) both(ctx context.Context, request *edgereelv1.PlayRequest) (*edgereelv1.PlayResponse, error) {
 	const patience = 10
 	var last error
-	for range patience {
+	for try := 0; try < patience || p.outlast.again(ctx, last); try++ {
 		answers := p.send(ctx, request)
 		var errs []error
 		for range cap(answers) {

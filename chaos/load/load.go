@@ -55,6 +55,9 @@ type Config struct {
 	// Patience is the maximum number of retries of a game step whose outcome is
 	// unknown. Each retry gets a fresh timeout. The default is 4.
 	Patience int
+	// Outlast, if positive, replaces Patience during an outage of the cluster. Players then retry
+	// every call that may yet succeed until the load is canceled, and for this long afterwards.
+	Outlast time.Duration
 	// OutlastCasino lets players bet again for as long as a seamless wallet is unavailable.
 	// Otherwise they give up after Patience refusals in a row.
 	OutlastCasino bool
@@ -183,6 +186,7 @@ type player struct {
 	tally   *tally
 	session *client.Session
 	used    sessionUse
+	outlast persistence
 	// alone is true for a player of RunClients, who calls seated once they have a session.
 	alone  bool
 	seated func()
@@ -200,7 +204,11 @@ func (p *player) run(ctx context.Context) error {
 		wait.For(ctx, p.cfg.Think*time.Duration(p.number)/time.Duration(len(p.cfg.Seats)))
 	}
 	calls := context.WithoutCancel(ctx)
+	p.outlast = persistence{ended: ctx.Done(), grace: p.cfg.Outlast}
 	err := p.sit(calls)
+	for !p.alone && p.outlast.again(calls, err) { // The caller of RunClients waits for all arrivals.
+		err = p.sit(calls)
+	}
 	for began := time.Now(); p.alone && client.EffectOf(err) == client.NotAppliedRetryable && ctx.Err() == nil && time.Since(began) < admissionWait; {
 		err = p.sit(calls)
 	}
@@ -219,8 +227,10 @@ func (p *player) run(ctx context.Context) error {
 		// Thousands of sessions that close at once would be an overload of their own.
 		wait.For(calls, p.partOfThink())
 	}
-	_, closed := p.session.Close(calls)
-	return errors.Join(err, closed)
+	return errors.Join(err, p.outlast.retry(calls, func() error {
+		_, closed := p.session.Close(calls)
+		return closed
+	}))
 }
 
 // rounds first finishes the round that an earlier run left open, if there is one. It
@@ -232,7 +242,7 @@ func (p *player) rounds(ctx context.Context) error {
 	}
 	unavailable := 0
 	for ctx.Err() == nil && p.tickets.Add(1) <= int64(p.cfg.Rounds) {
-		if err := p.leaveFullSession(calls); err != nil {
+		if err := p.outlast.retry(calls, func() error { return p.leaveFullSession(calls) }); err != nil {
 			return err
 		}
 		if err := p.round(calls); client.CodeOf(err) == client.CodeCasinoUnavailable && client.EffectOf(err) == client.NotApplied {
@@ -313,14 +323,15 @@ func (p *player) choose(mask uint32) uint32 {
 	return offered[p.rng.IntN(len(offered))]
 }
 
-// step plays one step and retries it while its outcome is unknown.
+// step plays one step and retries it as Config.Outlast or Config.Patience allows.
 func (p *player) step(ctx context.Context, bet client.Bet) error {
 	played, err := p.session.Play(ctx, bet)
-	for range p.cfg.Patience {
-		if !p.session.Pending() {
-			break
+	for retries := 0; p.outlast.again(ctx, err) || p.cfg.Outlast <= 0 && p.session.Pending() && retries < p.cfg.Patience; retries++ {
+		if p.session.Pending() {
+			played, err = p.session.Settle(ctx)
+		} else {
+			played, err = p.session.Play(ctx, bet)
 		}
-		played, err = p.session.Settle(ctx)
 	}
 	if err == nil {
 		p.used.add(p.session.ID(), played)
@@ -333,7 +344,9 @@ func (p *player) topUp(ctx context.Context, amountMinor int64) error {
 	if err != nil {
 		return err
 	}
-	return Deposit(ctx, p.c.Operator(p.cfg.OperatorToken), p.seat.Wallet, key, p.cfg.Currency, amountMinor)
+	return p.outlast.retry(ctx, func() error {
+		return Deposit(ctx, p.c.Operator(p.cfg.OperatorToken), p.seat.Wallet, key, p.cfg.Currency, amountMinor)
+	})
 }
 
 // tally accumulates a Result from history records. mu guards all fields.
