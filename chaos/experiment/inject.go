@@ -75,6 +75,9 @@ func injectors() map[string]injector {
 }
 
 func (in *spawned) make(ctx context.Context, i scenario.Injection, nodes []string) (effect, error) {
+	if keepsStopped(i.Fault.Name) || i.Fault.Name == "pause" {
+		return injectHeld(in, ctx, i, nodes)
+	}
 	return injectors()[i.Fault.Name](in, ctx, i, nodes)
 }
 

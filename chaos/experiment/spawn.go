@@ -34,6 +34,8 @@ type spawned struct {
 	collector *collector
 	// scratch is the temporary directory for the cluster and for disk copies.
 	scratch string
+
+	stopped, paused holds
 }
 
 // spawn starts the cluster and waits until it is ready.
