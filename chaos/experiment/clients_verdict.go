@@ -9,8 +9,7 @@ import (
 // impactTime is how long the players' own clients are measured after a shorter fault.
 const impactTime = 25 * time.Second
 
-// measureClients measures players who have their own clients. The time until their next
-// acknowledgement is mostly their own pause, so their longest call is their recovery time.
+// measureClients measures the work of the players' own clients.
 func (r *Result) measureClients() {
 	t := &r.Timeline
 	r.PerSecond = t.Clients.PerSecond(r.Records, t.BeganNS, t.EndedNS)
@@ -19,8 +18,6 @@ func (r *Result) measureClients() {
 		atNS := t.BeganNS + int64(o.AtSeconds*float64(time.Second))
 		span := min(max(time.Duration(o.Seconds*float64(time.Second)), impactTime), time.Duration(t.EndedNS-atNS))
 		o.Clients = new(t.Clients.Impact(r.Records, atNS, span))
-		o.WaitsMS, o.Shards = o.Clients.After.EachMS, []Gap{}
-		o.RTO = spread(o.WaitsMS)
 	}
 }
 
@@ -35,7 +32,8 @@ func (r *Result) judgeClients(s *scenario.Scenario, worse func(Verdict, string, 
 		worse(SLOMissed, "%d of %d players gave up", c.GaveUp, len(c.Wallets))
 	}
 	for _, f := range r.Faults {
-		if f.Clients.Unserved > 0 {
+		atNS := r.Timeline.BeganNS + int64(f.AtSeconds*float64(time.Second))
+		if f.Clients.Unserved > 0 && !r.mayLackQuorum(period{atNS, atNS + int64(f.Clients.Seconds*float64(time.Second))}) {
 			worse(SLOMissed, "%d players played no step in the %.0f s after %s at %.1f s", f.Clients.Unserved, f.Clients.Seconds, f.Fault, f.AtSeconds)
 		}
 	}

@@ -10,10 +10,10 @@ import (
 	"github.com/edgereel/edgereel/chaos/history"
 )
 
-// steps are answers of one player, each asked for 10 ms before.
+// steps are answers of one player, each asked for when the one before arrived.
 func steps(wallet string, shard uint32, at ...float64) (all []history.Record) {
-	for _, s := range at {
-		r := op(wallet, s-0.01, s, history.Applied)
+	for i, s := range at[1:] {
+		r := op(wallet, at[i], s, history.Applied)
 		r.Shard = shard
 		all = append(all, r)
 	}
@@ -36,13 +36,12 @@ func TestGaps(t *testing.T) {
 			{AtNS: seconds(122), Kind: EventHeal, ID: 2},
 		}},
 		Records: slices.Concat(
-			steps("p", 1, 102, 102.1, 102.2, 109.9, 110.005 /* asked for before */, 110.6, 110.7, 111.7, 112.1, 112.4, 119.9, 123.6, 123.7),
+			steps("p", 1, 102, 102.1, 102.2, 109.9, 110.005, 110.6, 110.7, 111.7, 112.1, 112.4, 119.9, 123.6, 123.7),
 			steps("q", 2, 102, 102.1, 102.2, 109.95, 110.05, 111.95, 112.05, 119.95, 120.2, 121.9, 122.1),
 		),
 	}
 	r.Records = inOrder(r.Records)
-	r.Faults = outages(r.Timeline, r.Records)
-	r.gaps()
+	r.measureFaults()
 	want := [][]Gap{
 		{{Shard: 1, Led: true, FaultMS: 1000, ReturnMS: 7500, LeaderlessMS: 400}, {Shard: 2, FaultMS: 1900, ReturnMS: 7900}},
 		{{Shard: 1, Led: true, FaultMS: 3700, ReturnMS: 100, LeaderlessMS: 3400}, {Shard: 2, Led: true, FaultMS: 1700, ReturnMS: 200}},
@@ -117,24 +116,5 @@ func TestParsePressure(t *testing.T) {
 		if waited, told := parsePressure(text); told {
 			t.Errorf("%q is %s", text, waited)
 		}
-	}
-}
-
-// TestGaps_BeginWhenAPlayerStarts checks that the time between funding a wallet and the
-// start of its player counts neither as a gap nor as a recovery time.
-func TestGaps_BeginWhenAPlayerStarts(t *testing.T) {
-	funded := steps("guest", 1, 100.5)
-	funded[0].Kind = history.KindDeposit
-	r := &Result{
-		Timeline: Timeline{BeganNS: seconds(100), EndedNS: seconds(113), Events: []Event{
-			{AtNS: seconds(110), Kind: EventInject, ID: 1, Fault: "overload"},
-			{AtNS: seconds(112), Kind: EventHeal, ID: 1},
-		}},
-		Records: inOrder(slices.Concat(funded, steps("guest", 1, 111, 111.25), steps("p", 1, 109.875, 110.125))),
-	}
-	r.Faults = outages(r.Timeline, r.Records)
-	r.gaps()
-	if rto := r.Faults[0].RTO; rto.Count != 1 || rto.MaxMS != 125 || r.Gaps.Fault.MaxMS != 250 {
-		t.Errorf("recovery %+v, gaps %+v", rto, r.Gaps.Fault)
 	}
 }

@@ -6,7 +6,6 @@ import (
 
 	"github.com/edgereel/edgereel/chaos/history"
 	"github.com/edgereel/edgereel/chaos/internal/stats"
-	"github.com/edgereel/edgereel/chaos/scenario"
 )
 
 // Others holds the latencies of players whose shard never lost its quorum.
@@ -23,40 +22,9 @@ type Others struct {
 	Count int `json:"count"`
 }
 
-// severs reports whether the fault stops or disconnects a node, so that the node no
-// longer counts toward a quorum.
-func severs(f *scenario.Fault) bool {
-	return f != nil && (f.Downs || slices.Contains([]string{"cut", "black_hole", "mute", "deaf", "flap"}, f.Name))
-}
-
-// orphaned reports for each shard whether it lost its quorum at some point.
-func (t *Timeline) orphaned(shards []Voters) map[uint32]bool {
-	faults, hit, lost := scenario.Faults(), map[string]int{}, map[uint32]bool{}
-	for _, e := range t.Events {
-		change := map[string]int{EventInject: 1, EventHeal: -1}[e.Kind]
-		if change == 0 || !severs(faults[e.Fault]) {
-			continue
-		}
-		for _, node := range e.Nodes {
-			hit[node] += change
-		}
-		for _, s := range shards {
-			left := 0
-			for _, v := range s.Nodes {
-				if hit[v] == 0 {
-					left++
-				}
-			}
-			lost[s.Shard] = lost[s.Shard] || 2*left <= len(s.Nodes)
-		}
-	}
-	return lost
-}
-
 // others fills in r.Others with the latencies before and during the faults, for the
 // shards that never lost their quorum.
-func (r *Result) others(shards []Voters) {
-	lost := r.Timeline.orphaned(shards)
+func (r *Result) others() {
 	steady, first := r.Timeline.BeganNS, int64(0)
 	type span struct{ from, to int64 }
 	spans := map[int]*span{}
@@ -76,7 +44,7 @@ func (r *Result) others(shards []Voters) {
 	var quiet, faulty []time.Duration
 	for i := range r.Records {
 		rec := &r.Records[i]
-		if !rec.Mutating() || rec.Effect != history.Applied || lost[rec.Shard] {
+		if !rec.Mutating() || rec.Effect != history.Applied || len(r.maybeNoQuorum[rec.Shard]) > 0 {
 			continue
 		}
 		took := time.Duration(rec.ReturnNS - rec.CallNS)

@@ -8,7 +8,6 @@ import (
 
 // TestOthers: who lost the majority of his shard is no measure of how the others fare.
 func TestOthers(t *testing.T) {
-	shards := []Voters{{1, []string{"a", "b", "c"}}, {2, []string{"d", "e", "f"}}}
 	r := &Result{Timeline: Timeline{BeganNS: seconds(100), EndedNS: seconds(140), Events: []Event{
 		{AtNS: seconds(103), Kind: EventSteady},
 		{AtNS: seconds(110), Kind: EventInject, ID: 1, Fault: "kill", Nodes: []string{"a"}},
@@ -31,11 +30,9 @@ func TestOthers(t *testing.T) {
 	at(2, 114, 0.04)
 	at(2, 122.5, 0.05)
 	at(2, 130, 7) // after the faults
-	r.others(shards)
+	r.maybeNoQuorum = map[uint32][]period{1: {{seconds(112), seconds(120)}}}
+	r.others()
 	if r.Others != (Others{QuietP99MS: 10, FaultP99MS: 50, FaultMaxMS: 50, Count: 2}) {
 		t.Errorf("%+v", r.Others)
-	}
-	if lost := r.Timeline.orphaned(shards); !lost[1] || lost[2] {
-		t.Errorf("%v", lost)
 	}
 }

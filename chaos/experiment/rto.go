@@ -1,6 +1,7 @@
 package experiment
 
 import (
+	"cmp"
 	"slices"
 	"sort"
 	"time"
@@ -17,23 +18,20 @@ type Outage struct {
 	Nodes     []string `json:"nodes"`
 	AtSeconds float64  `json:"at_s"`
 	Seconds   float64  `json:"seconds"`
-	// RTO is the distribution of the players' recovery times. A player's recovery time
-	// runs from the injection until the first acknowledgement of a request that was
-	// sent after the injection. Only players who were already playing count.
+	// RTO is the distribution of the players' recovery times. A player's recovery time is their
+	// longest wait from the injection until the next fault or the end, and at least until the
+	// healing. A wait lasts from a request until the player is served, through all failures.
 	RTO Spread `json:"rto"`
 	// AckedDuring counts the operations that were sent at least a second after the
 	// fault began and were acknowledged before the fault was healed.
 	AckedDuring int `json:"acked_during"`
-	// NeverAcked counts players who sent requests but got no acknowledgement after the
-	// fault.
+	// NeverAcked counts the players who waited in that time and were never served.
 	NeverAcked int `json:"never_acked"`
 	// WaitsMS holds the individual times that RTO summarizes, in ascending order.
 	WaitsMS []float64 `json:"waits_ms"`
-	// Shards holds, for each shard, the longest times that a player waited between two
-	// acknowledgements.
+	// Shards holds the longest waits on each shard.
 	Shards []Gap `json:"shards"`
-	// Clients is set if the scenario has load.own_clients. A player's recovery time is then
-	// their longest call, and no gaps are measured, because they would include the pauses.
+	// Clients is set if the scenario has load.own_clients.
 	Clients *load.Impact `json:"clients,omitempty"`
 }
 
@@ -45,74 +43,92 @@ type Spread struct {
 	MaxMS float64 `json:"max_ms"`
 }
 
-// settleTime is how long a fault may need to take effect. Operations sent within this
-// time after the injection do not count toward Outage.AckedDuring.
+// settleTime is how long a fault may need to take effect.
 const settleTime = time.Second
 
-// outages measures every fault of a run. records must be sorted by return time.
-func outages(t Timeline, records []history.Record) []Outage {
+// healed returns when each fault was healed, by ID.
+func (t *Timeline) healed() map[int]int64 {
 	healed := map[int]int64{}
 	for _, e := range t.Events {
 		if e.Kind == EventHeal {
 			healed[e.ID] = e.AtNS
 		}
 	}
-	came := map[string]int64{} // time of each player's first request, after the wallet was funded
-	for i := range records {
-		r := &records[i]
-		if at, known := came[r.Wallet]; r.Kind != history.KindDeposit && (!known || r.CallNS < at) {
-			came[r.Wallet] = r.CallNS
-		}
-	}
-	var all []Outage
-	for _, e := range t.Events {
-		if e.Kind != EventInject {
-			continue
-		}
-		end, ok := healed[e.ID]
-		if !ok {
-			end = t.EndedNS
-		}
-		o := Outage{
-			ID: e.ID, Fault: e.Fault, Nodes: e.Nodes, WaitsMS: []float64{},
-			AtSeconds: time.Duration(e.AtNS - t.BeganNS).Seconds(), Seconds: time.Duration(end - e.AtNS).Seconds(),
-		}
-		o.measure(e.AtNS, end, records, came)
-		all = append(all, o)
-	}
-	return all
+	return healed
 }
 
-func (o *Outage) measure(at, end int64, records []history.Record, came map[string]int64) {
-	records = records[sort.Search(len(records), func(i int) bool { return records[i].ReturnNS >= at }):]
-	answered := map[string]int64{} // time of each player's first acknowledgement, or 0
-	for i := range records {
-		r := &records[i]
-		if !r.Mutating() {
-			continue
-		}
-		acknowledged := r.Effect == history.Applied && r.CallNS >= at
-		if acknowledged && r.CallNS >= at+int64(settleTime) && r.ReturnNS < end {
-			o.AckedDuring++
-		}
-		if answered[r.Wallet] != 0 {
-			continue
-		}
-		answered[r.Wallet] = 0
-		if acknowledged {
-			answered[r.Wallet] = r.ReturnNS
-		}
-	}
-	for player, returned := range answered {
+// measureFaults measures how long the players waited after each fault.
+func (r *Result) measureFaults() {
+	t := &r.Timeline
+	players, healed := waiters(t, r.Records), t.healed()
+	steady, leaders := t.BeganNS, map[uint32]string{}
+	for at, e := range t.Events {
 		switch {
-		case returned == 0:
-			o.NeverAcked++
-		case came[player] < at: // exclude players that the fault itself added
-			o.WaitsMS = append(o.WaitsMS, milliseconds(time.Duration(returned-at)))
+		case e.Kind == EventLeader && len(e.Nodes) == 1:
+			leaders[e.Shard] = e.Nodes[0]
+		case e.Kind == EventSteady:
+			steady = e.AtNS
+		case e.Kind == EventInject:
+			if len(r.Faults) == 0 {
+				r.Gaps.Usual = usualWaits(players, period{steady, e.AtNS})
+			}
+			lasted, measured, later := period{e.AtNS, cmp.Or(healed[e.ID], t.EndedNS)}, period{e.AtNS, t.EndedNS}, t.Events[at+1:]
+			if next := slices.IndexFunc(later, func(e Event) bool { return e.Kind == EventInject }); next >= 0 {
+				measured.until = max(later[next].AtNS, healed[e.ID])
+			}
+			o := Outage{
+				ID: e.ID, Fault: e.Fault, Nodes: e.Nodes, AtSeconds: time.Duration(e.AtNS - t.BeganNS).Seconds(), Seconds: lasted.length().Seconds(),
+				AckedDuring: acknowledgedWithin(r.Records, period{e.AtNS + int64(settleTime), lasted.until}, 0),
+			}
+			o.measure(players, measured)
+			o.gaps(players, measured, lasted.until, leaders)
+			o.leaderless(later, measured.until)
+			r.Faults = append(r.Faults, o)
 		}
 	}
-	slices.Sort(o.WaitsMS)
-	o.RTO = SpreadOf([]Outage{*o})
+	r.RTO = SpreadOf(r.Faults)
+	r.Gaps.summarize(r.Faults)
+}
+
+func (o *Outage) measure(players []waiter, measured period) {
+	o.WaitsMS = []float64{}
+	for _, p := range players {
+		if waits := p.during(measured); len(waits) > 0 {
+			longest := slices.MaxFunc(waits, func(a, b period) int { return cmp.Compare(a.length(), b.length()) })
+			o.WaitsMS = append(o.WaitsMS, milliseconds(longest.length()))
+		}
+		if slices.ContainsFunc(p.waits, func(wait period) bool { return wait.until == never && wait.overlaps(measured) }) {
+			o.NeverAcked++
+		}
+	}
+	o.RTO = spread(o.WaitsMS)
+}
+
+// acknowledgedWithin counts the writes that were sent and acknowledged within p, on all shards
+// if shard is 0. records must be sorted by return time.
+func acknowledgedWithin(records []history.Record, p period, shard uint32) (count int) {
+	first := sort.Search(len(records), func(i int) bool { return records[i].ReturnNS >= p.from })
+	for i := first; i < len(records) && records[i].ReturnNS < p.until; i++ {
+		if r := &records[i]; r.Mutating() && r.Effect == history.Applied && r.CallNS >= p.from && (shard == 0 || r.Shard == shard) {
+			count++
+		}
+	}
+	return count
+}
+
+// judgeRecovery checks that players were active after every fault, and were served in the end.
+func (r *Result) judgeRecovery(worse func(Verdict, string, ...any)) {
+	unserved := 0
+	for i, f := range r.Faults {
+		// The next fault may follow before any player's pause is over.
+		if !slices.ContainsFunc(r.Faults[i:], func(o Outage) bool { return o.RTO.Count > 0 }) {
+			worse(Aborted, "no player was active after %s at %.1f s, so recovery could not be measured", f.Fault, f.AtSeconds)
+		}
+		if f.NeverAcked > unserved {
+			unserved = f.NeverAcked
+			worse(SLOMissed, "%d players were never answered again after %s at %.1f s", f.NeverAcked, f.Fault, f.AtSeconds)
+		}
+	}
 }
 
 // SpreadOf returns the distribution of the players' waiting times across the outages.

@@ -12,7 +12,6 @@ import (
 	"github.com/edgereel/edgereel/chaos/internal/prizes"
 	"github.com/edgereel/edgereel/chaos/internal/stats"
 	"github.com/edgereel/edgereel/chaos/load"
-	"github.com/edgereel/edgereel/chaos/scenario"
 	"github.com/edgereel/edgereel/chaos/verify"
 )
 
@@ -72,6 +71,8 @@ type Result struct {
 	Unrevealed int             `json:"unrevealed"`
 	Shards     []verify.Shard  `json:"shards"`
 	Problems   []check.Problem `json:"problems"`
+	// QuorumLosses lists the times in which the faults certainly left a shard without a quorum.
+	QuorumLosses []QuorumLoss `json:"quorum_losses,omitempty"`
 	// Behind has a reason for each voter, by name, that did not catch up after the faults.
 	Behind map[string]string `json:"behind,omitempty"`
 	// Seamless is set if the scenario has load.seamless.
@@ -88,6 +89,8 @@ type Result struct {
 
 	// untold describes replicas that are missing or did not provide the data to check.
 	untold []string
+	// maybeNoQuorum has the periods in which each shard may have had no quorum.
+	maybeNoQuorum map[uint32][]period
 }
 
 // Invariant is the result of checking one invariant.
@@ -131,14 +134,12 @@ func (e *evidence) judge(ctx context.Context) (*Result, error) {
 		BusyPercent: e.timeline.BusyPercent, Timeline: e.timeline, Records: e.records,
 	}
 	r.count(e.records)
-	r.Faults = outages(e.timeline, e.records)
+	r.measureFaults()
 	if e.timeline.Clients != nil {
 		r.measureClients()
-	} else {
-		r.gaps()
 	}
-	r.RTO = SpreadOf(r.Faults)
-	r.others(e.cluster().Shards)
+	r.measureQuorum(e)
+	r.others()
 	if len(e.copies) > 0 {
 		report, err := verify.Ledger(ctx, verify.Config{Copies: e.copies, History: e.records, Complete: true, Opened: true, Alone: e.cluster().Own, Modules: modulesOf(e.scenario)})
 		if err != nil {
@@ -288,13 +289,14 @@ func (r *Result) conclude(e *evidence) {
 	for _, d := range slices.Concat(e.doubts(), r.Seamless.doubts(e.scenario), jackpotDoubts(e.scenario, r.Jackpots)) {
 		worse(d.verdict, "%s", d.text)
 	}
-	if r.AckedPercent < leastAcknowledged {
+	if r.inconclusive() {
 		worse(NoSteadyState, "only %.0f %% of the operations were acknowledged, so the run is inconclusive", r.AckedPercent)
 	}
 	for _, node := range slices.Sorted(maps.Keys(r.Behind)) {
 		worse(SLOMissed, "%s", r.Behind[node])
 	}
-	r.expectations(e, worse)
+	r.judgeQuorum(e, worse)
+	r.judgeRecovery(worse)
 	if e.scenario.Load.OwnClients {
 		r.judgeClients(e.scenario, worse)
 	}
@@ -306,18 +308,4 @@ func (r *Result) conclude(e *evidence) {
 		}
 	}
 	r.Verdict, r.ExitCode = verdict, verdict.ExitCode()
-}
-
-func (r *Result) expectations(e *evidence, worse func(Verdict, string, ...any)) {
-	for _, f := range r.Faults {
-		if e.scenario.Expect == scenario.RefusedThenResumes && f.AckedDuring > 0 {
-			worse(MoneyBroken, "%d operations were acknowledged without a majority, in %s at %.1f s", f.AckedDuring, f.Fault, f.AtSeconds)
-		}
-		if f.RTO.Count+f.NeverAcked == 0 {
-			worse(Aborted, "no player was active after %s at %.1f s, so recovery could not be measured", f.Fault, f.AtSeconds)
-		}
-		if f.NeverAcked > 0 {
-			worse(SLOMissed, "%d players were never answered again after %s at %.1f s", f.NeverAcked, f.Fault, f.AtSeconds)
-		}
-	}
 }

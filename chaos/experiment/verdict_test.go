@@ -19,28 +19,6 @@ func op(wallet string, call, ret float64, effect string) history.Record {
 	return history.Record{Kind: history.KindPlay, Wallet: wallet, CallNS: seconds(call), ReturnNS: seconds(ret), Effect: effect}
 }
 
-func TestOutages(t *testing.T) {
-	timeline := Timeline{BeganNS: seconds(100), EndedNS: seconds(130), Events: []Event{
-		{AtNS: seconds(110), Kind: EventInject, ID: 1, Fault: "kill"},
-		{AtNS: seconds(115), Kind: EventHeal, ID: 1},
-	}}
-	records := []history.Record{
-		op("a", 109, 109.1, history.Applied),
-		op("b", 109, 109.1, history.Applied),
-		op("a", 109.9, 110.5, history.Applied), // in flight: says nothing of the recovery
-		op("a", 110.6, 111.2, history.Applied),
-		op("b", 110.1, 113, history.Unknown),
-		op("b", 113, 113.5, history.Applied),
-		op("c", 110.2, 120, history.NotAppliedRetryable), // never again
-		op("a", 114, 114.5, history.Applied),
-		op("d", 114, 114.5, history.Applied), // came meanwhile
-	}
-	o := outages(timeline, records)[0]
-	if o.RTO.Count != 2 || o.RTO.P50MS != 1200 || o.RTO.MaxMS != 3500 || o.NeverAcked != 1 || o.AckedDuring != 3 || o.AtSeconds != 10 || o.Seconds != 5 {
-		t.Errorf("%+v", o)
-	}
-}
-
 // TestConclude: money goes before speed, and a run that shows nothing does not
 // pass.
 func TestConclude(t *testing.T) {
@@ -75,8 +53,8 @@ func TestConclude(t *testing.T) {
 			e.timeline.Events = []Event{{Kind: EventInject}, {Kind: EventSteady}, {Kind: EventLeader, LeaderlessNS: seconds(1.1)}}
 		}, SLOMissed},
 		"never answered": {func(r *Result, _ *evidence) { r.Faults[0].NeverAcked = 1 }, SLOMissed},
-		"acknowledged without a majority": {func(r *Result, e *evidence) {
-			e.scenario.Expect, r.Faults[0].AckedDuring = scenario.RefusedThenResumes, 1
+		"acknowledged without a majority": {func(r *Result, _ *evidence) {
+			r.QuorumLosses = []QuorumLoss{{Shard: 1, Acknowledged: 1}}
 		}, MoneyBroken},
 	} {
 		r, e := sound()

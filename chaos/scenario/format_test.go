@@ -26,6 +26,20 @@ The target's links are not faults, and do not count toward the blast radius. A f
 Some faults need preparation: a disk is copied ` + "`age`" + ` before it is restored, and a release is checked up to ` + "`check`" + ` before it goes live. Such a step cannot be scheduled earlier than that. Its nodes are selected when its preparation begins.
 
 On an existing cluster, the cluster's regions, nodes, shards and real links replace ` + "`target`" + `, and the file is checked again against them.
+
+## Recovery time
+
+A player's recovery time is their longest wait from a fault until the next fault or the end of the run. If faults overlap, each is measured at least until it is healed. A wait that is in progress when a fault begins counts from its own beginning.
+
+A wait lasts from a game request or payment until it is served, so a player's pauses do not count. After a failure, it continues until a request of the same kind or a game step is served, or until the player leaves. A refused withdrawal or a refusal for insufficient funds counts as served. Reads do not count. Players retry for as long as the run lasts. Those that a fault adds are not measured.
+
+## Quorum loss
+
+A shard has a quorum while one of its voters can talk to a majority. The verdict works that out from all faults together. A write that is sent over a second after the quorum was lost must not be acknowledged before it returns, or the verdict is ` + "`money_broken`" + `. This check leaves out the time that injecting and healing take, clusters that grow, peers that are selected by role or shard, and faults under which a node can still vote, such as ` + "`flap` and `crash_loop`" + `.
+
+With ` + "`expect: refused-then-resumes`, a run is `aborted`" + ` if no quorum was lost and play went on, or if an existing cluster acknowledged such a write.
+
+A node that several faults have terminated starts when the last of them is healed.
 `
 
 // TestFormat keeps FORMAT.md with the code.

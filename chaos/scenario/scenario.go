@@ -73,8 +73,8 @@ type Load struct {
 	// If the players are seamless, as many play at a transfer brand with its own pool.
 	Jackpots bool `yaml:"jackpots"`
 	// OwnClients gives each player their own client and socket, and varies each pause from 50 % to
-	// 150 % of think. A player's recovery time is then their longest call during the fault or the
-	// 25 s after its start. The run fails if a player gives up or plays no step in that time.
+	// 150 % of think. The run fails if a player gives up, or plays no step during a fault or the
+	// 25 s after its start although every shard has a quorum.
 	OwnClients bool `yaml:"own_clients"`
 	// ArrivalsPerSecond is the rate at which players with their own clients start, by default 50.
 	// The schedule of the faults begins when all have arrived.
@@ -146,7 +146,9 @@ type Heal struct {
 // SLO holds the objectives that a run must meet in addition to the invariants. There
 // is no setting for data loss (RPO), because no acknowledged operation may be lost.
 type SLO struct {
-	RTOP99 Duration `yaml:"rto_p99"` // limits on recovery time; unlimited by default
+	// RTOP99 and RTOMax limit the 99th percentile and the maximum of the recovery times, of which
+	// there is one for each player and fault. They are unlimited by default.
+	RTOP99 Duration `yaml:"rto_p99"`
 	RTOMax Duration `yaml:"rto_max"`
 	// Leaderless is the longest time that a shard may have no leader, as reported by
 	// the nodes.
