@@ -201,9 +201,9 @@ func printGaps(w io.Writer, g *experiment.Gaps) {
 	row := func(name string, s experiment.Spread, by string) {
 		fmt.Fprintf(w, "%s\t%d\t%.0f ms\t%.0f ms\t%.0f ms\t%s\n", name, s.Count, s.P50MS, s.P99MS, s.MaxMS, by)
 	}
-	row("at the fault", g.Fault, "players: the longest time between two responses to one player")
+	row("at the fault", g.Fault, "players: the longest wait")
 	row("at the return", g.Return, fmt.Sprintf("players; %d returns delayed a player by at least 0.1 s more than usual", g.Noticed))
-	row("without a fault", g.Usual, "players: the usual time between two responses")
+	row("without a fault", g.Usual, "players: the usual wait")
 	row("without a leader", g.Leaderless, "nodes: none reported itself as leader")
 	fmt.Fprintln(w)
 }
