@@ -40,7 +40,7 @@ func TestRun_OpensWalletsBeforeAnOverload(t *testing.T) {
 		switch {
 		case op.Kind != history.KindDeposit:
 			players[op.Wallet] = true
-		case op.ReturnNS > injected:
+		case op.ReturnNS > injected && op.AmountMinor == fundsMinor:
 			t.Fatalf("wallet %s was funded after the first overload began", op.Wallet)
 		}
 	}

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"strings"
@@ -36,7 +37,7 @@ func TestWrite_Outage(t *testing.T) {
 	v := draw(r)
 	checkPage(t, r, map[string]int{`<rect class="outage" x="288" width="480"`: len(v.Charts) + 2, `<rect class="silent"`: 1, "NaN": 0})
 	for i, want := range []float64{0, 3000, 1, math.NaN(), math.NaN()} {
-		if got := v.Charts[i].Values[5]; got != want && !(math.IsNaN(got) && math.IsNaN(want)) {
+		if got := v.Charts[i].Values[5]; cmp.Compare(got, want) != 0 {
 			t.Errorf("%s: %g in the outage, want %g", v.Charts[i].Title, got, want)
 		}
 	}
