@@ -12,6 +12,7 @@ import (
 	"github.com/edgereel/edgereel/chaos/internal/prizes"
 	"github.com/edgereel/edgereel/chaos/internal/stats"
 	"github.com/edgereel/edgereel/chaos/load"
+	"github.com/edgereel/edgereel/chaos/scenario"
 	"github.com/edgereel/edgereel/chaos/verify"
 )
 
