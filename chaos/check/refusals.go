@@ -41,7 +41,7 @@ func (e *Evidence) Refusals(settled []*history.Record) (problems []Problem, exam
 		if contradiction != "" {
 			problems = append(problems, Problem{
 				Check: FalseRefusal, Wallet: r.Wallet, Key: r.Key, Shard: states[0].Shard, Seq: states[0].Seq,
-				Detail: fmt.Sprintf("a %s was refused with %s, but throughout the call %s", r.Kind, r.Code, contradiction),
+				Detail: fmt.Sprintf("the %s request was refused with %s, but throughout the call %s", r.Kind, r.Code, contradiction),
 			})
 		}
 	}

@@ -15,9 +15,9 @@ proves: A leader that is cut off serves no stale read. No request is falsely ref
 load: {players: 6, think: 40ms}
 hypothesis: {acked_per_second: 5, for: 1s}
 method:
-  - {at: 1s, fault: cut, select: role=leader & shard=1, for: 5s}
-  - {at: 9s, fault: kill, select: role=leader & shard=1, for: 3s}
-length: 14s
+  - {at: 1s, every: 5s, until: 11s, fault: cut, select: role=leader & shard=1, for: 3s}
+  - {at: 16s, fault: kill, select: role=leader & shard=1, for: 3s}
+length: 21s
 `
 
 // TestLong_Mutants runs nodes with a deliberate bug, and the same binary without one.

@@ -111,7 +111,7 @@ func objectiveRows(r *experiment.Result) (rows []objectiveRow) {
 		rows = append(rows, objectiveRow{objectiveTitles[o.Name], o.Name, fmt.Sprintf("at most %.10g %s", o.Limit, o.Unit), measured, o.Examined, o.Met})
 	}
 	rows = append(rows, objectiveRow{
-		Title: "Acknowledged writes that were lost (RPO)", Limit: "none", Measured: fmt.Sprintf("%d of %d", r.RPO.Operations, r.Acknowledged),
+		Title: "Acknowledged writes that were lost (RPO)", Limit: "0", Measured: fmt.Sprintf("%d of %d", r.RPO.Operations, r.Acknowledged),
 		Examined: len(r.Invariants) > 0 && r.Acknowledged > 0, Met: r.RPO.Operations == 0,
 	})
 	if r.Played == nil {

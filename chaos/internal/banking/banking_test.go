@@ -17,6 +17,7 @@ import (
 	"github.com/edgereel/edgereel/internal/testkit/loopback"
 	"github.com/edgereel/edgereel/internal/testkit/nodes"
 	"github.com/edgereel/edgereel/internal/testkit/poll"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
 )
@@ -49,7 +50,7 @@ func newBank(t *testing.T) *bank {
 	for i, name := range []string{"eu", "us", "ap"} {
 		at := fmt.Sprintf("127.0.0.1:%d", 7000+i)
 		b.cfg.Client.Nodes = append(b.cfg.Client.Nodes, client.Node{Name: name, Region: name, Address: at})
-		settings := config.Config{Operators: []config.Operator{{ID: "acme", Jurisdiction: "test"}}}
+		settings := config.Config{Operators: []config.Operator{{ID: "acme", Jurisdiction: "test"}}, Raft: config.Raft{HeartbeatMS: 1000}}
 		settings.Addresses = config.Addresses{Public: at, Admin: fmt.Sprintf("127.0.0.1:%d", 8000+i)}
 		plan.Nodes = append(plan.Nodes, provision.Node{Peer: config.Peer{Node: name, Region: name, Mesh: at, Public: at}, Config: settings})
 	}
@@ -120,6 +121,7 @@ func (b *bank) run(meanwhile func()) {
 }
 
 func TestRun_PaysBackAfterAnOutage(t *testing.T) {
+	tier.CI(t)
 	loopback.Simulate(t, func(t *testing.T) {
 		b := newBank(t)
 		b.cfg.Client.Budget = time.Second
@@ -136,6 +138,7 @@ func TestRun_PaysBackAfterAnOutage(t *testing.T) {
 }
 
 func TestRun_OnlyReadsIfItCannotWithdraw(t *testing.T) {
+	tier.CI(t)
 	loopback.Simulate(t, func(t *testing.T) {
 		b := newBank(t)
 		_, err := b.operator.SetBrand(t.Context(), &edgereelv1.SetBrandRequest{Operator: "acme", SecondApprover: new(true), Reason: "test"})
