@@ -153,8 +153,12 @@ func (a axis) writeCharts(records []history.Record) []chart {
 			acked[i], p50[i], p99[i] = float64(len(took))/a.width().Seconds(), stats.Quantile(took, 50), stats.Quantile(took, 99)
 		}
 	}
+	title := "Acknowledged writes per second"
+	if i := slices.IndexFunc(records, func(r history.Record) bool { return r.Kind == history.KindPlay }); i >= 0 && a.bucket(records[i].CallNS) > 0 {
+		title += fmt.Sprintf(" (play began at %.0f s, once the wallets were open)", time.Duration(records[i].CallNS-a.beganNS).Seconds())
+	}
 	return []chart{
-		line("Acknowledged writes per second", "/s", acked),
+		line(title, "/s", acked),
 		line("Longest wait for a write, including those still unanswered", "ms", longest),
 		line("Writes that failed or had waited for over a second", "", failing),
 		line("Median latency of acknowledged writes", "ms", p50),
