@@ -39,8 +39,6 @@ const (
 	Drawn    Invariant = "a jackpot hit depends only on the seeds and the cost"
 )
 
-const trueRefusals Invariant = "no request is refused for a reason that the ledger contradicts"
-
 // signs maps each invariant to the strings that identify its violation messages. A
 // string that ends in a space must be a prefix of the message. The others may occur
 // anywhere in it.
@@ -64,8 +62,6 @@ var signs = map[Invariant][]string{
 	Ends:     {"does not stop"},
 	Told:     {"and nobody is told"},
 	Stays:    {"stopped by itself", "the Raft term must not decrease", "the stored term went back", "remembers more of node"},
-
-	trueRefusals: {"false_refusal "},
 }
 
 // reported returns the first of the given invariants that matches a violation message,

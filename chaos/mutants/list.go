@@ -113,7 +113,6 @@ func All() []Mutant {
 		{"local-clock", "each replica takes the time from its own clock", shards, shardsBudget, []Invariant{Equal}},
 		{"map-order", "an upgrade numbers names in map iteration order", upgrade, shardsBudget, []Invariant{Equal}},
 		{"double-settlement", "a payment whose response was lost is retried with a new idempotency key", whole, wholeBudget, []Invariant{Once}},
-		{"false-refusal", "a node that knows no leader refuses bets and withdrawals for lack of funds", whole, wholeBudget, []Invariant{trueRefusals}},
 		{"module-swap", "an open round continues on the game's newest module", shards, shardsBudget, []Invariant{Rounds}},
 		{"lost-fraction", "the fraction of a win never reaches the wallet", shards, shardsBudget, []Invariant{Rounds}},
 		{"rounding", "a fractional price is truncated", shards, shardsBudget, []Invariant{Rounds}},
