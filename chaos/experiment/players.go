@@ -37,6 +37,7 @@ func (r *run) startPlayers(ctx context.Context) <-chan error {
 		return done
 	}
 	cfg, l := r.workload(group, seats, r.game()), r.cfg.Scenario.Load
+	defer r.startBanking(ctx, cfg)
 	if !l.OwnClients {
 		go func() { done <- usual(ctx, cfg) }()
 		return done
@@ -100,6 +101,7 @@ func (r *run) openWallets(ctx context.Context, label string, count, concurrency 
 func (r *run) workload(group uint64, seats []load.Seat, game string) load.Config {
 	return load.Config{
 		OutlastCasino: true,
+		Outlast:       time.Duration(r.cfg.Scenario.Heal.Within),
 		Client:        r.access, Seats: seats, Game: game, StakeMinor: r.cfg.StakeMinor, Rounds: 1 << 30, Seed: r.cfg.Seed + group,
 		OperatorToken: r.token, TopUpMinor: fundsMinor, Currency: currency, Think: time.Duration(r.cfg.Scenario.Load.Think),
 		Record: r.recordPlay,
@@ -116,6 +118,9 @@ func (r *run) recordPlay(rec history.Record) {
 // It bypasses the meter, so that the steady state cannot hold before anyone plays.
 func (r *run) recordSetup(rec history.Record) {
 	r.walletShards.Store(rec.Wallet, rec.Shard)
+	if rec.Kind == history.KindDeposit {
+		r.funded.Store(rec.Wallet, nil)
+	}
 	r.record(rec)
 }
 

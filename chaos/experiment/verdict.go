@@ -46,6 +46,8 @@ type Result struct {
 	ExitCode    int         `json:"exit_code"`
 	Reasons     []string    `json:"reasons"`
 	Environment Environment `json:"environment"`
+	Layout      Layout      `json:"layout"`
+	BeganAtMS   int64       `json:"began_at_ms"` // when the load began, in Unix milliseconds
 	Seconds     float64     `json:"seconds"`
 	// BusyPercent is the share of the run in which some process waited for a CPU, or 0
 	// if the operating system does not report it.
@@ -58,6 +60,8 @@ type Result struct {
 	P50MS        float64 `json:"p50_ms"`
 	P99MS        float64 `json:"p99_ms"`
 
+	// Objectives has an entry for each limit that the scenario sets. A run passes only if all are met.
+	Objectives []Objective `json:"objectives"`
 	Invariants []Invariant `json:"invariants"`
 	Faults     []Outage    `json:"faults"`
 	RTO        Spread      `json:"rto"`
@@ -70,6 +74,8 @@ type Result struct {
 	Unrevealed int             `json:"unrevealed"`
 	Shards     []verify.Shard  `json:"shards"`
 	Problems   []check.Problem `json:"problems"`
+	// QuorumLosses lists the times in which the faults certainly left a shard without a quorum.
+	QuorumLosses []QuorumLoss `json:"quorum_losses,omitempty"`
 	// Behind has a reason for each voter, by name, that did not catch up after the faults.
 	Behind map[string]string `json:"behind,omitempty"`
 	// Seamless is set if the scenario has load.seamless.
@@ -84,8 +90,13 @@ type Result struct {
 	Timeline Timeline         `json:"-"`
 	Records  []history.Record `json:"-"`
 
+	// Played is the scenario of the run.
+	Played *scenario.Scenario `json:"-"`
+
 	// untold describes replicas that are missing or did not provide the data to check.
 	untold []string
+	// maybeNoQuorum has the periods in which each shard may have had no quorum.
+	maybeNoQuorum map[uint32][]period
 }
 
 // Invariant is the result of checking one invariant.
@@ -93,6 +104,9 @@ type Invariant struct {
 	ID         string `json:"id"`
 	Name       string `json:"name"`
 	Violations int    `json:"violations"`
+	// Examined is the number of operations that were checked. If it is 0, the run does not show
+	// that the invariant holds.
+	Examined int `json:"examined"`
 	// Example is the first violation.
 	Example string `json:"example,omitempty"`
 }
@@ -127,18 +141,20 @@ func (e *evidence) judge(ctx context.Context) (*Result, error) {
 		Schema: Schema, Scenario: e.scenario.Name, Proves: e.scenario.Proves, Environment: e.environment,
 		Seconds: time.Duration(e.timeline.EndedNS - e.timeline.BeganNS).Seconds(), Reasons: []string{}, Problems: []check.Problem{}, Shards: []verify.Shard{},
 		BusyPercent: e.timeline.BusyPercent, Timeline: e.timeline, Records: e.records,
+		Layout: e.layout(), BeganAtMS: time.Unix(0, e.timeline.BeganNS).UnixMilli(), Played: e.scenario,
 	}
 	r.count(e.records)
-	r.Faults = outages(e.timeline, e.records)
+	r.measureFaults()
 	if e.timeline.Clients != nil {
 		r.measureClients()
-	} else {
-		r.gaps()
 	}
-	r.RTO = SpreadOf(r.Faults)
-	r.others(e.cluster().Shards)
+	r.measureQuorum(e)
+	r.others()
 	if len(e.copies) > 0 {
-		report, err := verify.Ledger(ctx, verify.Config{Copies: e.copies, History: e.records, Complete: true, Opened: true, Alone: e.cluster().Own, Modules: modulesOf(e.scenario)})
+		report, err := verify.Ledger(ctx, verify.Config{
+			Copies: e.copies, History: e.records, Complete: true, Opened: true, Alone: e.cluster().Own, Modules: modulesOf(e.scenario),
+			Refusals: e.environment.Runner != "", // an older run keeps its verdict
+		})
 		if err != nil {
 			return nil, err
 		}
@@ -192,7 +208,7 @@ func (r *Result) take(report *verify.Report, records []history.Record) {
 	r.Problems, r.Shards, r.Revealed, r.Unrevealed = report.Problems, report.Shards, report.Revealed, report.Unrevealed
 	byID := map[check.Invariant]*Invariant{}
 	for _, id := range check.Invariants() {
-		byID[id] = &Invariant{ID: id.String(), Name: id.Says()}
+		byID[id] = &Invariant{ID: id.String(), Name: id.Says(), Examined: report.Examined[id]}
 	}
 	amounts := amountsOf(records)
 	for _, p := range report.Found {
@@ -286,45 +302,23 @@ func (r *Result) conclude(e *evidence) {
 	for _, d := range slices.Concat(e.doubts(), r.Seamless.doubts(e.scenario), jackpotDoubts(e.scenario, r.Jackpots)) {
 		worse(d.verdict, "%s", d.text)
 	}
-	if r.AckedPercent < leastAcknowledged {
+	if r.inconclusive() {
 		worse(NoSteadyState, "only %.0f %% of the operations were acknowledged, so the run is inconclusive", r.AckedPercent)
 	}
 	for _, node := range slices.Sorted(maps.Keys(r.Behind)) {
 		worse(SLOMissed, "%s", r.Behind[node])
 	}
-	r.expectations(e, worse)
+	r.judgeQuorum(e, worse)
+	r.judgeRecovery(worse)
 	if e.scenario.Load.OwnClients {
 		r.judgeClients(e.scenario, worse)
 	}
+	r.Objectives = r.objectives(e.scenario.SLO)
+	for _, o := range r.Objectives {
+		// If the run has already failed, that explains why nothing was measured.
+		if !o.Met && (o.Examined || verdict == Pass) {
+			worse(SLOMissed, "%s", o.Reason)
+		}
+	}
 	r.Verdict, r.ExitCode = verdict, verdict.ExitCode()
-}
-
-func (r *Result) expectations(e *evidence, worse func(Verdict, string, ...any)) {
-	slo := e.scenario.SLO
-	if limit := time.Duration(slo.RTOP99); limit > 0 && r.RTO.P99MS > milliseconds(limit) {
-		worse(SLOMissed, "recovery took %.0f ms in the 99th percentile; the limit is %s", r.RTO.P99MS, limit)
-	}
-	if limit := time.Duration(slo.RTOMax); limit > 0 && r.RTO.MaxMS > milliseconds(limit) {
-		worse(SLOMissed, "recovery took up to %.0f ms; the limit is %s", r.RTO.MaxMS, limit)
-	}
-	for _, text := range e.timeline.leaderlessTooLong(time.Duration(slo.Leaderless)) {
-		worse(SLOMissed, "%s", text)
-	}
-	if slo.OthersP99 > 0 && r.Others.Count == 0 {
-		worse(SLOMissed, "no player whose shard kept its majority was answered while a fault lasted")
-	}
-	if o := r.Others; slo.OthersP99 > 0 && o.FaultP99MS > slo.OthersP99*o.QuietP99MS {
-		worse(SLOMissed, "players whose shard kept its majority waited %.0f ms in the 99th percentile, %.0f ms before the faults; %g times as long is allowed", o.FaultP99MS, o.QuietP99MS, slo.OthersP99)
-	}
-	for _, f := range r.Faults {
-		if e.scenario.Expect == scenario.RefusedThenResumes && f.AckedDuring > 0 {
-			worse(MoneyBroken, "%d operations were acknowledged without a majority, in %s at %.1f s", f.AckedDuring, f.Fault, f.AtSeconds)
-		}
-		if f.RTO.Count+f.NeverAcked == 0 {
-			worse(Aborted, "no player was active after %s at %.1f s, so recovery could not be measured", f.Fault, f.AtSeconds)
-		}
-		if f.NeverAcked > 0 {
-			worse(SLOMissed, "%d players were never answered again after %s at %.1f s", f.NeverAcked, f.Fault, f.AtSeconds)
-		}
-	}
 }

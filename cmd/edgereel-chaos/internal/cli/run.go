@@ -143,9 +143,9 @@ func printResult(out io.Writer, dir string, r *experiment.Result) {
 	}
 	fmt.Fprintln(w)
 	printGaps(w, &r.Gaps)
-	fmt.Fprintln(w, "INVARIANT\tBROKEN\tWHAT MUST HOLD")
+	fmt.Fprintln(w, "INVARIANT\tBROKEN\tEXAMINED\tWHAT MUST HOLD")
 	for _, i := range r.Invariants {
-		fmt.Fprintf(w, "%s\t%d\t%s\n", i.ID, i.Violations, i.Name)
+		fmt.Fprintf(w, "%s\t%d\t%d\t%s\n", i.ID, i.Violations, i.Examined, i.Name)
 	}
 	_ = w.Flush()
 	fmt.Fprintf(out, "\n%d acknowledged (%.1f %%), %d unknown, %d refused; lost %d operations; recovery p99 %.0f ms.\n",
@@ -201,9 +201,9 @@ func printGaps(w io.Writer, g *experiment.Gaps) {
 	row := func(name string, s experiment.Spread, by string) {
 		fmt.Fprintf(w, "%s\t%d\t%.0f ms\t%.0f ms\t%.0f ms\t%s\n", name, s.Count, s.P50MS, s.P99MS, s.MaxMS, by)
 	}
-	row("at the fault", g.Fault, "players: the longest time between two responses to one player")
+	row("at the fault", g.Fault, "players: the longest wait")
 	row("at the return", g.Return, fmt.Sprintf("players; %d returns delayed a player by at least 0.1 s more than usual", g.Noticed))
-	row("without a fault", g.Usual, "players: the usual time between two responses")
+	row("without a fault", g.Usual, "players: the usual wait")
 	row("without a leader", g.Leaderless, "nodes: none reported itself as leader")
 	fmt.Fprintln(w)
 }
