@@ -10,4 +10,5 @@ method:
   - {at: 5s, fault: disk_short, with: {left_mb: 100}, select: region=eu-west, for: 48s}
   - {at: 16s, fault: disk_short, with: {left_mb: 100}, select: region=us-east, for: 19s}
   - {at: 27s, fault: disk_short, with: {left_mb: 100}, select: region=ap-south, for: 22s}
+# All three disks are full for 8 s, and no round can start until one has space.
 slo: {rto_p99: 14s}

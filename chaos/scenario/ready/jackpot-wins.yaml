@@ -28,5 +28,6 @@ method:
   - {at: 74s, at_win: paid, fault: kill, select: role=leader & shard=1, for: 2s}
   - {at: 78s, at_win: paid, fault: kill, select: role=registry, for: 2s}
   - {at: 82s, at_win: paid, fault: kill, select: region=eu-west, for: 2s}
+# A winner also waits while the runner holds their win, until every shard has one.
 slo: {rto_p99: 10s}
 blast_radius: {nodes: 2, regions: 1, await_return: true}

@@ -9,5 +9,6 @@ hypothesis: {acked_per_second: 20, p99: 1s}
 method:
   - {at: 6s, fault: kill, select: node=eu-west-1, for: 10s}
   - {at: 6s, fault: kill, select: node=us-east-1, for: 10s}
+# One shard's players wait through the 10 s without a quorum, the restart and an election.
 slo: {rto_p99: 14s, others_p99: 2}
 blast_radius: {nodes: 2, allow_quorum_loss: true}
