@@ -2,6 +2,7 @@ package outside
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -22,13 +23,17 @@ const (
 	saidHealed = "healed"
 )
 
+// commandLimit is how long one command may run.
+const commandLimit = 2 * time.Minute
+
 // Guard is the main function of a guard process, which makes sure that a fault is
 // healed even if the parent process dies. It reads a Step from its input and injects
 // the fault. It heals the fault when the input is closed, or when no heartbeat arrives
-// within the lease duration. It ignores SIGINT, SIGTERM, SIGHUP and SIGPIPE, so that
-// it can outlive its parent.
+// within the lease duration. If the injection is still running then, it gets half of [Lease]
+// to finish. Guard ignores SIGINT, SIGTERM, SIGHUP and SIGPIPE, so that it can outlive its parent.
 func Guard(in io.Reader, out io.Writer, lease time.Duration) error {
-	signal.Ignore(syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
+	// With signal.Ignore, the commands and all their children would ignore the signals too.
+	signal.Notify(make(chan os.Signal, 1), syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
 	lines := bufio.NewScanner(in)
 	lines.Buffer(nil, 1<<20)
 	if !lines.Scan() {
@@ -38,11 +43,29 @@ func Guard(in io.Reader, out io.Writer, lease time.Duration) error {
 	if err := json.Unmarshal(lines.Bytes(), &s); err != nil {
 		return fmt.Errorf("read the guard's step: %w", err)
 	}
-	if err := s.run(s.Make); err != nil {
-		// Heal anyway, because the failed command may have injected part of the fault.
-		return errors.Join(err, s.run(s.Heal))
+	injecting, stop := context.WithCancel(context.Background())
+	defer stop()
+	released := make(chan struct{})
+	go func() {
+		awaitRelease(lines, lease)
+		close(released)
+		time.AfterFunc(Lease/2, stop)
+	}()
+	failed := s.run(injecting, s.Make)
+	if failed == nil {
+		fmt.Fprintln(out, saidMade)
+		<-released
 	}
-	fmt.Fprintln(out, saidMade)
+	// A failed command may have injected part of the fault.
+	if err := s.heal(); err != nil {
+		return errors.Join(failed, err)
+	}
+	fmt.Fprintln(out, saidHealed)
+	return failed
+}
+
+// awaitRelease returns when the heartbeats end or pause for the lease duration.
+func awaitRelease(lines *bufio.Scanner, lease time.Duration) {
 	signs := make(chan struct{})
 	go func() {
 		defer close(signs)
@@ -60,11 +83,6 @@ func Guard(in io.Reader, out io.Writer, lease time.Duration) error {
 			waiting = false
 		}
 	}
-	if err := s.heal(); err != nil {
-		return err
-	}
-	fmt.Fprintln(out, saidHealed)
-	return nil
 }
 
 // healTries is the maximum number of times that the heal command is run. The pause
@@ -74,7 +92,7 @@ const healTries = 6
 func (s Step) heal() error {
 	var err error
 	for try := range healTries {
-		if err = s.run(s.Heal); err == nil {
+		if err = s.run(context.Background(), s.Heal); err == nil {
 			return nil
 		}
 		<-time.After(time.Duration(1<<try) * 100 * time.Millisecond)
@@ -82,11 +100,16 @@ func (s Step) heal() error {
 	return fmt.Errorf("the fault is not healed: %w", err)
 }
 
-func (s Step) run(line string) error {
+func (s Step) run(ctx context.Context, line string) error {
 	if line == "" {
 		return nil
 	}
-	cmd := exec.Command("sh", "-c", line) //nolint:noctx // the command must finish even if the parent exits
+	ctx, cancel := context.WithTimeout(ctx, commandLimit)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, "sh", "-c", line)
+	// A child of the shell must not inject the fault after it has been healed.
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 	cmd.Dir, cmd.Env = s.Dir, s.Env
 	// Collect the output in a file rather than a pipe. If the command restarts a node,
 	// the node would inherit the pipe and keep it open, and cmd.Run would never
@@ -98,6 +121,9 @@ func (s Step) run(line string) error {
 	defer func() { _ = errors.Join(said.Close(), os.Remove(said.Name())) }()
 	cmd.Stdout, cmd.Stderr = said, said
 	if err := cmd.Run(); err != nil {
+		if ctx.Err() != nil {
+			err = errors.New("it did not exit in time and was killed")
+		}
 		text, _ := os.ReadFile(said.Name()) // best effort, for the error message
 		return fmt.Errorf("run %q: %w: %s", line, err, strings.TrimSpace(string(text)))
 	}
@@ -108,6 +134,9 @@ func (s Step) run(line string) error {
 // heals the fault. Until then, Hold sends heartbeats in the background. If they stop,
 // the guard heals the fault by itself. The command line must start a program that
 // calls Guard.
+//
+// If the injection fails or ctx ends first, the guard heals at once. Hold then returns the
+// function along with the error, and the caller may use it to wait for the outcome.
 func Hold(ctx context.Context, command []string, s Step) (heal func(context.Context) error, err error) {
 	guard := exec.Command(command[0], command[1:]...) //nolint:noctx,gosec // this is our own binary, and it must outlive the caller
 	guard.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
@@ -124,56 +153,47 @@ func Hold(ctx context.Context, command []string, s Step) (heal func(context.Cont
 	if err := guard.Start(); err != nil {
 		return nil, fmt.Errorf("start a guard: %w", err)
 	}
-	words := make(chan string, 2)
-	ended := make(chan error, 1)
+	h := &held{to: to, made: make(chan struct{}), ended: make(chan struct{})}
 	go func() {
+		defer close(h.ended)
 		for said := bufio.NewScanner(from); said.Scan(); {
-			words <- said.Text()
+			switch said.Text() {
+			case saidMade:
+				close(h.made)
+			case saidHealed:
+				h.healed = true
+			}
 		}
-		close(words)
 		if err := guard.Wait(); err != nil {
-			ended <- fmt.Errorf("%w: %s", err, strings.TrimSpace(complaint.String()))
-			return
+			h.complaint = cmp.Or(strings.TrimSpace(complaint.String()), err.Error())
 		}
-		ended <- nil
 	}()
-	h := &held{to: to, words: words, ended: ended, stop: make(chan struct{})}
-	text, err := json.Marshal(s)
-	if err == nil {
-		_, err = to.Write(append(text, '\n'))
+	if err = json.NewEncoder(to).Encode(s); err == nil {
+		h.work.Go(h.live)
+		select {
+		case <-h.made:
+			return h.heal, nil
+		case <-h.ended:
+			err = h.failure()
+		case <-ctx.Done():
+			err = fmt.Errorf("wait for the guard: %w", ctx.Err())
+		}
 	}
-	if err == nil {
-		err = h.await(ctx, saidMade)
-	}
-	if err != nil {
-		_ = to.Close() // makes the guard heal the fault
-		return nil, err
-	}
-	h.work.Go(h.live)
-	return h.heal, nil
+	_ = to.Close() // makes the guard heal the fault
+	return h.heal, err
 }
 
 // held is a handle to the child process that runs Guard for one fault.
 type held struct {
-	to    io.WriteCloser
-	words <-chan string
-	ended <-chan error
-	stop  chan struct{}
-	once  sync.Once
-	work  sync.WaitGroup
+	to          io.WriteCloser
+	made, ended chan struct{}
+	work        sync.WaitGroup
+	// These fields are set before ended is closed.
+	healed    bool
+	complaint string
 }
 
-func (h *held) await(ctx context.Context, word string) error {
-	select {
-	case said := <-h.words:
-		if said == word {
-			return nil
-		}
-		return fmt.Errorf("the guard gave up: %w", <-h.ended)
-	case <-ctx.Done():
-		return fmt.Errorf("wait for the guard: %w", ctx.Err())
-	}
-}
+func (h *held) failure() error { return fmt.Errorf("the guard gave up: %s", h.complaint) }
 
 // live sends heartbeats to the child process, which heals the fault if they stop.
 func (h *held) live() {
@@ -181,7 +201,7 @@ func (h *held) live() {
 	defer tick.Stop()
 	for {
 		select {
-		case <-h.stop:
+		case <-h.ended:
 			return
 		case <-tick.C:
 			_, _ = io.WriteString(h.to, "\n") // if the guard has exited, h.heal returns the error
@@ -190,8 +210,14 @@ func (h *held) live() {
 }
 
 func (h *held) heal(ctx context.Context) error {
-	h.once.Do(func() { close(h.stop) })
-	h.work.Wait()
 	_ = h.to.Close()
-	return h.await(ctx, saidHealed)
+	select {
+	case <-h.ended:
+	case <-ctx.Done():
+		return fmt.Errorf("wait for the guard: %w", ctx.Err())
+	}
+	if h.work.Wait(); !h.healed {
+		return h.failure()
+	}
+	return nil
 }

@@ -6,7 +6,7 @@ import (
 )
 
 // Kubernetes is an Adapter that uses kubectl. The nodes must be pods of a StatefulSet,
-// each named after its node.
+// each named after its node. Those of the Helm chart are not.
 type Kubernetes struct{ Namespace string }
 
 var _ Adapter = Kubernetes{}
@@ -31,5 +31,5 @@ func (k Kubernetes) Step(_ context.Context, node, fault string) (Step, error) {
 			Heal: fmt.Sprintf("%s delete networkpolicy %s --ignore-not-found", kubectl, name),
 		}, nil
 	}
-	return Step{}, fmt.Errorf("%s: %w: only %s, %s and %s are supported with kubectl", fault, ErrCannot, BlackHole, Kill, Stop)
+	return Step{}, fmt.Errorf("%s: %w: only %s, %s and %s are supported with --kubernetes; use --inject and --heal instead", fault, ErrCannot, BlackHole, Kill, Stop)
 }

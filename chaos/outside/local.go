@@ -26,7 +26,7 @@ func (l Local) Step(_ context.Context, node, fault string) (Step, error) {
 		return Step{}, err
 	}
 	if pid <= 0 {
-		return Step{}, fmt.Errorf("the cluster file has no process ID for %s; run the node on this machine, or pass the pods' namespace with --kubernetes", node)
+		return Step{}, fmt.Errorf("the cluster file has no process ID for %s; pass your own commands for the fault with --inject and --heal", node)
 	}
 	line, err := commandLine(pid)
 	if err != nil {
@@ -42,7 +42,7 @@ func (l Local) Step(_ context.Context, node, fault string) (Step, error) {
 		signal := map[string]string{Kill: "KILL", Stop: "TERM"}[fault]
 		return withRestart(pid, line, Step{Make: fmt.Sprintf("kill -%s %d", signal, pid)})
 	}
-	return Step{}, fmt.Errorf("%s: %w: only %s, %s and %s are supported without root", fault, ErrCannot, Kill, Pause, Stop)
+	return Step{}, fmt.Errorf("%s: %w: only %s, %s and %s are supported without --inject and --heal", fault, ErrCannot, Kill, Pause, Stop)
 }
 
 // withRestart sets s.Heal to a command that restarts the process with the same
