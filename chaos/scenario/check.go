@@ -53,8 +53,8 @@ func (s *Scenario) check() []Problem {
 		c.bad(0, "load.players %d is not between 1 and %d", s.Load.Players, maxPlayers)
 	}
 	c.target()
-	if len(s.Method) == 0 {
-		c.bad(0, "method: at least one step is required")
+	if len(s.Method) == 0 && s.Length == 0 {
+		c.bad(0, "method: at least one step is required, or else a length for which `edgereel-chaos live` only watches")
 	}
 	for i := range s.Method {
 		c.step(&s.Method[i])
