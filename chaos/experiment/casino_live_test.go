@@ -12,7 +12,7 @@ func TestConnectExisting_RefusesSeamlessPlayers(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := connectExisting(t.Context(), Config{Scenario: s}, Existing{}); err == nil || !strings.Contains(err.Error(), "load.seamless") {
+	if _, err := connectExisting(t.Context(), Config{Scenario: s}, Existing{}); err == nil || !strings.Contains(err.Error(), "load.seamless") {
 		t.Errorf("got %v", err)
 	}
 }

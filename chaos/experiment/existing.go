@@ -4,61 +4,97 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"net/http"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/faults"
+	"github.com/edgereel/edgereel/api/token"
 	"github.com/edgereel/edgereel/chaos/hooks"
 	"github.com/edgereel/edgereel/chaos/outside"
 	"github.com/edgereel/edgereel/chaos/scenario"
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/internal/util/termtext"
 	"github.com/edgereel/edgereel/internal/util/wait"
 )
 
 // existing implements the stage interface for a cluster that is already running.
 type existing struct {
 	Existing
-	cluster  string
-	builds   []string
-	progress func(string)
+	run       *run
+	claims    token.Claims
+	cluster   string
+	builds    []string
+	progress  func(string)
+	warnings  []string
+	rehearsal *Rehearsal
+	// startSeq has, for each shard, a sequence number that every replica had before the run.
+	startSeq map[uint32]uint64
+	// ask makes the calls that are not recorded in the history.
+	ask *client.Client
+	// hold is outside.Hold, except in tests that run in virtual time.
+	hold func(context.Context, []string, outside.Step) (func(context.Context) error, error)
+	// unhealed is set if a fault may have outlasted its healing.
+	unhealed atomic.Bool
 
-	// These fields are used to acquire and renew the clusterLock, which prevents
-	// concurrent experiments. The begin method sets them.
-	ask  *client.Client
-	stop context.CancelFunc
-	work sync.WaitGroup
+	// The begin method sets these fields.
+	lock     *clusterLock
+	runToken *edgereelv1.IssueTokenResponse
+	observer *observer
+	// background lasts until close, even if the run is interrupted.
+	background context.Context
+	stop       context.CancelFunc
+	work       sync.WaitGroup
+	// takenBack describes the withdrawals at the end.
+	takenBack string
 }
 
-// begin acquires the lock that excludes other experiments on the cluster.
-func (in *existing) begin(ctx context.Context) error {
-	var err error
-	if in.ask, err = client.New(ctx, client.Config{Nodes: in.Nodes, CA: in.Roots}); err != nil {
-		return fmt.Errorf("reach the cluster: %w", err)
+// existing returns the run's stage, or nil if the run has started its own cluster.
+func (r *run) existing() *existing {
+	in, _ := r.stage.(*existing)
+	return in
+}
+
+func (in *existing) warn(format string, args ...any) {
+	in.warnings = append(in.warnings, fmt.Sprintf(format, args...))
+}
+
+// begin excludes other experiments, writes the run to the audit log and starts observing the nodes.
+func (in *existing) begin(ctx context.Context) (err error) {
+	if err := in.checkOtherBrands(ctx); err != nil {
+		return err
 	}
-	t, err := newClusterLock(ctx, in.ask, in.Token, in.Nodes[0].Region)
-	if err == nil {
-		err = t.await(ctx, in.progress)
+	if in.lock, err = newClusterLock(ctx, in.ask, in.Token, in.run.homes[0]); err != nil {
+		return err
 	}
-	if err != nil {
+	if err := in.lock.await(ctx, in.progress); err != nil {
+		return err
+	}
+	background, stop := context.WithCancel(context.WithoutCancel(ctx))
+	in.background, in.stop = background, stop
+	if err := in.logStart(background); err != nil {
 		return errors.Join(err, in.close())
 	}
-	keeping, stop := context.WithCancel(context.WithoutCancel(ctx))
-	in.stop = stop
-	in.work.Go(func() { t.keep(keeping) })
+	in.work.Go(func() { in.lock.keep(background) })
+	in.observer = newObserver()
+	for _, n := range in.Nodes {
+		in.work.Go(func() { in.observer.poll(background, in.ask, n.Name, in.Token) })
+	}
 	return nil
 }
 
+// close releases the lock and takes the money back. The ledgers have been copied by now, so the
+// history need not have these withdrawals.
 func (in *existing) close() error {
-	if in.stop != nil {
-		in.stop()
-	}
+	in.stop()
 	in.work.Wait()
-	if in.ask == nil {
-		return nil
-	}
-	return in.ask.Close()
+	in.takenBack = in.takeBack(context.WithoutCancel(in.background))
+	in.progress(in.takenBack)
+	return nil
 }
 
 func (in *existing) caller() hooks.Caller {
@@ -71,7 +107,7 @@ func injectedByNode(f *scenario.Fault) bool { return slices.Contains(f.Needs, sc
 // plan returns the actions that each fault would take in the cluster's current state.
 // It fails if a fault cannot be injected.
 func (in *existing) plan(ctx context.Context, r *run) ([]Planned, error) {
-	var plan []Planned
+	plan := []Planned{}
 	members := r.members()
 	for _, i := range r.cfg.Scenario.Plan() {
 		p := Planned{AtSeconds: i.At.Seconds(), Seconds: i.For.Seconds(), Fault: i.Fault.Name}
@@ -96,10 +132,22 @@ func (in *existing) plan(ctx context.Context, r *run) ([]Planned, error) {
 	return plan, nil
 }
 
+// step returns the shell commands for a fault on one node. The variables are part of their text,
+// so that the commands of a dry run can be pasted into a shell.
+func (in *existing) step(ctx context.Context, i scenario.Injection, node string) (outside.Step, error) {
+	if in.Inject == "" {
+		return in.Adapter.Step(ctx, node, i.Fault.Name)
+	}
+	region := in.Nodes[slices.IndexFunc(in.Nodes, func(n client.Node) bool { return n.Name == node })].Region
+	export := fmt.Sprintf("export NODE=%s REGION=%s FAULT=%s FAULT_SECONDS=%.0f; ",
+		termtext.ShellWord(node), termtext.ShellWord(region), i.Fault.Name, math.Ceil(i.For.Seconds()))
+	return outside.Step{Make: export + in.Inject, Heal: export + in.Heal}, nil
+}
+
 // describe returns the shell commands or HTTP calls for a fault on one node.
 func (in *existing) describe(ctx context.Context, i scenario.Injection, node string) ([]string, error) {
 	if !injectedByNode(i.Fault) {
-		step, err := in.Adapter.Step(ctx, node, i.Fault.Name)
+		step, err := in.step(ctx, i, node)
 		if err != nil {
 			return nil, err
 		}
@@ -107,6 +155,9 @@ func (in *existing) describe(ctx context.Context, i scenario.Injection, node str
 			return []string{step.Make}, nil
 		}
 		return []string{step.Make, step.Heal}, nil
+	}
+	if in.Inject != "" {
+		return nil, errors.New("only a test build can inject this fault, not --inject; name the fault that the other nodes will see, such as kill")
 	}
 	admin := in.Admins[node]
 	if admin == "" {
@@ -120,40 +171,60 @@ func (in *existing) describe(ctx context.Context, i scenario.Injection, node str
 
 func (in *existing) prepare(context.Context, scenario.Injection, []string) error { return nil }
 
-// make injects a fault into the nodes. The fault ends even if the runner dies. A fault
-// injected by a shell command is undone by a separate process (see outside.Guard). A
+// healLimit is how long the run waits for a heal command and its retries.
+const healLimit = 5 * time.Minute
+
+// make injects a fault into all its nodes at once. The fault ends even if the runner dies.
+// A fault injected by a shell command is undone by a separate process (see outside.Guard). A
 // fault injected through a node's API expires when the runner stops renewing it.
 func (in *existing) make(ctx context.Context, i scenario.Injection, nodes []string) (effect, error) {
-	var heals []func(context.Context) error
-	made := effect{heal: func(ctx context.Context) error {
-		errs := make([]error, len(heals))
-		var healing sync.WaitGroup
-		for n, heal := range heals {
-			healing.Go(func() { errs[n] = heal(ctx) })
-		}
-		healing.Wait()
-		return errors.Join(errs...)
-	}}
-	for _, node := range nodes {
-		heal, err := in.one(ctx, i, node)
-		if heal != nil {
-			heals = append(heals, heal)
-		}
-		if err != nil {
-			return made, err
-		}
+	var made effect
+	stopTracking := func() {}
+	if in.needsEvidence(i) {
+		t := in.track(i, nodes)
+		made.seen, made.confirm, stopTracking = t.describe, t.confirm, t.stop
 	}
-	return made, nil
+	heals := make([]func(context.Context) error, len(nodes))
+	made.heal = func(ctx context.Context) error {
+		stopTracking()
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), healLimit)
+		defer cancel()
+		err := allAtOnce(len(nodes), func(n int) error {
+			if heals[n] == nil {
+				return nil
+			}
+			return heals[n](ctx)
+		})
+		if err != nil {
+			in.unhealed.Store(true)
+		}
+		return err
+	}
+	return made, allAtOnce(len(nodes), func(n int) (err error) {
+		heals[n], err = in.one(ctx, i, nodes[n])
+		return err
+	})
+}
+
+// allAtOnce calls do concurrently for each index below count, and joins the errors.
+func allAtOnce(count int, do func(int) error) error {
+	errs := make([]error, count)
+	var work sync.WaitGroup
+	for n := range count {
+		work.Go(func() { errs[n] = do(n) })
+	}
+	work.Wait()
+	return errors.Join(errs...)
 }
 
 // one injects a fault into one node.
 func (in *existing) one(ctx context.Context, i scenario.Injection, node string) (heal func(context.Context) error, err error) {
 	if !injectedByNode(i.Fault) {
-		step, err := in.Adapter.Step(ctx, node, i.Fault.Name)
+		step, err := in.step(ctx, i, node)
 		if err != nil {
 			return nil, err
 		}
-		return outside.Hold(ctx, in.Guard, step)
+		return in.hold(ctx, in.Guard, step)
 	}
 	f := faults.Fault{Name: i.Fault.Name, With: i.With}
 	if !i.Fault.Lasts {
@@ -169,7 +240,7 @@ func (in *existing) one(ctx context.Context, i scenario.Injection, node string) 
 		return nil, err
 	}
 	step.Make = ""
-	if heal, err = outside.Hold(ctx, in.Guard, step); err != nil {
+	if heal, err = in.hold(ctx, in.Guard, step); err != nil {
 		return nil, err
 	}
 	if f.Name != faults.DiskHang {
@@ -184,28 +255,37 @@ func (in *existing) one(ctx context.Context, i scenario.Injection, node string) 
 	return func(ctx context.Context) error { return errors.Join(release(ctx), restart(ctx)) }, nil
 }
 
-// backLimit is how long a healed node may take to respond.
+// backLimit is how long a healed node may take to respond, unless heal.within is longer.
 const backLimit = 15 * time.Second
 
-// ended waits up to backLimit for all nodes to respond. It returns an error message
-// for each node that does not, keyed by node name.
-func (in *existing) ended() map[string]string {
-	ctx, cancel := context.WithTimeout(context.Background(), backLimit)
+// patience is how long the cluster may take to become healthy.
+func (in *existing) patience() time.Duration {
+	return max(backLimit, time.Duration(in.run.cfg.Scenario.Heal.Within))
+}
+
+// await polls until problem returns "" or the patience runs out, and returns the last result.
+func (in *existing) await(ctx context.Context, problem func(statuses) string) string {
+	ctx, cancel := context.WithTimeout(ctx, in.patience())
 	defer cancel()
-	silent := map[string]string{}
-	for _, n := range in.Nodes {
-		node, err := in.ask.Node(n.Name, in.Token)
-		if err != nil {
-			continue
-		}
-		for {
-			if _, err = node.Status(ctx); err == nil || !wait.For(ctx, pollInterval) {
-				break
-			}
-		}
-		if err != nil {
-			silent[n.Name] = fmt.Sprintf("does not respond: %v", err)
+	for {
+		if text := problem(in.observer.view()); text == "" || !wait.For(ctx, pollInterval) {
+			return text
 		}
 	}
+}
+
+// ended waits for all nodes to respond, and returns those that do not.
+func (in *existing) ended() map[string]string {
+	silent := map[string]string{}
+	in.await(in.background, func(now statuses) (problem string) {
+		clear(silent)
+		for _, n := range in.Nodes {
+			if now[n.Name] == nil {
+				problem = "does not respond"
+				silent[n.Name] = problem
+			}
+		}
+		return problem
+	})
 	return silent
 }

@@ -25,11 +25,15 @@ var ErrNotHere = errors.New("cannot be injected into processes")
 //   - watch: optional. It is polled during the fault and returns a description of a
 //     violation, or "".
 //   - packets: returns how many packets a network fault has affected.
+//   - seen: optional. It is called after heal, and describes how the fault showed in the cluster.
+//   - confirm: set along with seen. It returns an error unless the fault showed and has ended.
 type effect struct {
 	says    string
 	heal    func(ctx context.Context) error
 	watch   func(ctx context.Context) string
 	packets func() uint64
+	seen    func() string
+	confirm func(ctx context.Context) error
 }
 
 // untilHealed runs the given function in a goroutine. Calling heal cancels the
@@ -87,6 +91,9 @@ func (in *spawned) prepare(ctx context.Context, i scenario.Injection, nodes []st
 
 // Check returns an error for each fault in s that the process runner does not support.
 func Check(s *scenario.Scenario) error {
+	if len(s.Method) == 0 {
+		return fmt.Errorf("%s has no method: add a step, or watch an existing cluster with `edgereel-chaos live`", s.Name)
+	}
 	var errs []error
 	known := injectors()
 	for _, i := range s.Plan() {

@@ -35,5 +35,8 @@ func (r *run) copyLedger(ctx context.Context, name, dir string) error {
 	if err != nil {
 		return err
 	}
+	if in := r.existing(); in != nil {
+		return verify.Copy(ctx, dir, ledgerTail{node, in.startSeq})
+	}
 	return verify.Copy(ctx, dir, node)
 }

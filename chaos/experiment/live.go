@@ -5,7 +5,6 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -23,13 +22,17 @@ type Existing struct {
 	// Admins maps node names to admin addresses, if known.
 	Admins map[string]string
 	// Token is a short-lived access token with the roles "operator", "auditor" and
-	// "chaos".
+	// "chaos". The test players belong to its brand. The run is in the audit log only if
+	// the token also has the role "staff-tokens".
 	Token string
 	// Adapter provides the shell commands for faults that are injected from outside
 	// the node, such as killing its process. Guard is the command line of the helper
 	// process that heals these faults even if the runner dies (see outside.Guard).
 	Adapter outside.Adapter
 	Guard   []string
+	// Inject and Heal, if set, are shell commands that replace the adapter's. They run once for
+	// each node of a fault, with the variables NODE, REGION, FAULT and FAULT_SECONDS.
+	Inject, Heal string
 }
 
 // longestToken is the maximum remaining lifetime of the access token. The limit keeps
@@ -72,110 +75,128 @@ type Rehearsal struct {
 	Cluster  string    `json:"cluster"`
 	Scenario string    `json:"scenario"`
 	Faults   []Planned `json:"faults"`
+	// Money says whose money the run would move, and how much.
+	Money Money `json:"money"`
+	// Warnings lists what to consider before confirming, such as the brand's other players.
+	Warnings []string `json:"warnings"`
 }
 
 // Rehearse performs a dry run of Live. It does not change the cluster.
 func Rehearse(ctx context.Context, cfg Config, e Existing) (*Rehearsal, error) {
-	r, in, err := connectExisting(ctx, cfg, e)
+	in, err := connectExisting(ctx, cfg, e)
 	if err != nil {
 		return nil, err
 	}
-	plan, err := in.plan(ctx, r)
-	if err = errors.Join(err, r.client.Close(), in.close()); err != nil {
+	rehearsal, err := in.rehearse(ctx)
+	if err = errors.Join(err, in.ask.Close()); err != nil {
 		return nil, err
 	}
-	return &Rehearsal{Schema: Schema, Cluster: in.cluster, Scenario: cfg.Scenario.Name, Faults: plan}, nil
+	return rehearsal, nil
+}
+
+func (in *existing) rehearse(ctx context.Context) (*Rehearsal, error) {
+	plan, err := in.plan(ctx, in.run)
+	if err != nil {
+		return nil, err
+	}
+	if err := in.inspectBrand(ctx); err != nil {
+		return nil, err
+	}
+	return &Rehearsal{Schema: Schema, Cluster: in.cluster, Scenario: in.run.cfg.Scenario.Name, Faults: plan, Money: in.money(), Warnings: in.warnings}, nil
 }
 
 // Live runs a scenario on an existing cluster and computes the verdict in the same way
 // as Run. The confirm argument must be the cluster's name, as a protection against
-// injecting faults into the wrong cluster.
+// injecting faults into the wrong cluster. If the scenario has no method, Live watches for
+// faults that somebody else injects.
 func Live(ctx context.Context, cfg Config, e Existing, confirm string) (*Result, error) {
-	r, in, err := connectExisting(ctx, cfg, e)
+	in, err := connectExisting(ctx, cfg, e)
 	if err != nil {
 		return nil, err
 	}
+	return in.live(ctx, confirm)
+}
+
+func (in *existing) live(ctx context.Context, confirm string) (result *Result, err error) {
+	defer func() { err = errors.Join(err, in.ask.Close()) }()
 	if confirm != in.cluster {
-		err = fmt.Errorf("this cluster is %q, not %q", in.cluster, confirm)
-	} else if _, err = in.plan(ctx, r); err == nil {
-		err = prepareDir(cfg.Dir)
+		return nil, fmt.Errorf("this cluster is %q, not %q", in.cluster, confirm)
 	}
-	if err = errors.Join(err, r.client.Close()); err != nil {
-		return nil, errors.Join(err, in.close())
-	}
-	if err := r.perform(ctx, in.begin); err != nil {
+	if in.rehearsal, err = in.rehearse(ctx); err != nil {
 		return nil, err
 	}
-	return Verify(context.WithoutCancel(ctx), cfg.Dir)
+	for _, warning := range in.warnings {
+		in.progress("warning: " + warning)
+	}
+	if err := prepareDir(in.run.cfg.Dir); err != nil {
+		return nil, err
+	}
+	if err = in.run.perform(ctx, in.begin); err == nil {
+		result, err = Verify(context.WithoutCancel(ctx), in.run.cfg.Dir)
+	}
+	outcome := "no verdict"
+	if err == nil {
+		outcome = string(result.Verdict)
+	} else if errors.Is(err, context.Canceled) {
+		outcome = "interrupted"
+		err = fmt.Errorf("the run was interrupted (%w); %s", err, in.healing())
+	}
+	in.logEnd(context.WithoutCancel(ctx), outcome)
+	return result, err
+}
+
+// healing says whether an interrupted run has left a fault behind.
+func (in *existing) healing() string {
+	switch {
+	case in.unhealed.Load():
+		return "a fault may NOT be healed: heal it yourself, and run `edgereel doctor`"
+	case len(in.run.cfg.Scenario.Method) == 0:
+		return "it only watched, and healed nothing"
+	}
+	return "all faults have been healed"
+}
+
+// fits returns an error if the scenario cannot run on any existing cluster with these settings.
+func (e *Existing) fits(s *scenario.Scenario) error {
+	switch {
+	case s.Load.Seamless:
+		return errors.New("load.seamless cannot be used on an existing cluster; use `edgereel-chaos run`")
+	case s.Load.Jackpots:
+		return errors.New("load.jackpots cannot be used on an existing cluster; use `edgereel-chaos run`")
+	case (e.Inject == "") != (e.Heal == ""):
+		return errors.New("--inject and --heal need each other; pass --heal true if the fault ends by itself")
+	case len(s.Method) == 0 && e.Inject != "":
+		return errors.New("--inject needs a step in method, which selects the nodes and the duration")
+	}
+	return nil
 }
 
 // connectExisting checks the access token, connects to the cluster, and checks that
-// the scenario fits the cluster's layout.
-func connectExisting(ctx context.Context, cfg Config, e Existing) (*run, *existing, error) {
+// the scenario fits the cluster's layout. The caller must close the result's client.
+func connectExisting(ctx context.Context, cfg Config, e Existing) (*existing, error) {
 	if cfg.Progress == nil {
 		cfg.Progress = func(string) {}
 	}
-	if cfg.Scenario.Load.Seamless {
-		return nil, nil, fmt.Errorf("%s: load.seamless cannot be used on an existing cluster; use `edgereel-chaos run`", cfg.Scenario.Name)
-	}
-	if cfg.Scenario.Load.Jackpots {
-		return nil, nil, fmt.Errorf("%s: load.jackpots cannot be used on an existing cluster; use `edgereel-chaos run`", cfg.Scenario.Name)
+	if err := e.fits(cfg.Scenario); err != nil {
+		return nil, fmt.Errorf("%s: %w", cfg.Scenario.Name, err)
 	}
 	if err := e.admit(cfg.Scenario); err != nil {
-		return nil, nil, err
+		return nil, err
 	}
-	in := &existing{Existing: e, progress: cfg.Progress}
-	r := &run{
-		cfg: cfg, stage: in, meter: &meter{}, leaders: map[uint32]leader{}, token: e.Token,
-		access: client.Config{Nodes: e.Nodes, CA: e.Roots}, name: fmt.Sprintf("chaos-%d", time.Now().UnixMilli()),
-	}
-	var err error
-	// This client's calls are not recorded in the history.
-	if r.client, err = client.New(ctx, r.access); err != nil {
-		return nil, nil, fmt.Errorf("reach the cluster: %w", err)
-	}
-	target, err := in.look(ctx, r)
-	r.cfg.Build = "edgereel " + strings.Join(in.builds, ", ")
-	if err == nil {
-		r.cfg.Scenario, err = cfg.Scenario.At(target)
-	}
+	r := &run{cfg: cfg, meter: &meter{}, leaders: map[uint32]leader{}, token: e.Token, name: fmt.Sprintf("chaos-%d", time.Now().UnixMilli())}
+	in := &existing{Existing: e, run: r, progress: cfg.Progress, warnings: []string{}, hold: outside.Hold}
+	in.claims, _ = token.Peek(e.Token) // admit has read it
+	target, err := in.discover(ctx)
 	if err != nil {
-		return nil, nil, errors.Join(err, r.client.Close())
+		return nil, err
 	}
-	return r, in, nil
-}
-
-// look discovers the cluster's layout. Every node must respond, because a cluster with
-// a node down is not in its steady state.
-func (in *existing) look(ctx context.Context, r *run) (scenario.Target, error) {
-	t := scenario.Target{}
-	for _, n := range in.Nodes {
-		node, err := r.client.Node(n.Name, in.Token)
-		if err != nil {
-			return t, err
-		}
-		status, err := node.Status(ctx)
-		if err != nil {
-			return t, fmt.Errorf("get the status of %s: %w", n.Name, err)
-		}
-		at := slices.Index(t.Regions, status.GetRegion())
-		if at < 0 {
-			at, t.Regions, t.Nodes = len(t.Regions), append(t.Regions, status.GetRegion()), append(t.Nodes, 0)
-		}
-		t.Nodes[at]++
-		in.cluster = status.GetCluster()
-		if !slices.Contains(in.builds, status.GetVersion()) {
-			in.builds = append(in.builds, status.GetVersion())
-		}
-		for _, s := range status.GetShards() {
-			t.Shards = max(t.Shards, int(s.GetShard()))
-			if !slices.Contains(r.homes, s.GetHomeRegion()) {
-				r.homes = append(r.homes, s.GetHomeRegion())
-			}
-		}
+	if r.cfg.Scenario, err = cfg.Scenario.At(target); err != nil {
+		return nil, err
 	}
-	if len(r.homes) == 0 {
-		return t, errors.New("no node in the cluster file replicates a shard")
+	r.stage, r.access, r.cfg.Build = in, client.Config{Nodes: in.Nodes, CA: e.Roots}, "edgereel "+strings.Join(in.builds, ", ")
+	if in.ask, err = client.New(context.WithoutCancel(ctx), r.access); err != nil {
+		return nil, fmt.Errorf("reach the cluster: %w", err)
 	}
-	return t, nil
+	r.client = in.ask // until the run replaces it with one that records its calls
+	return in, nil
 }

@@ -2,9 +2,9 @@ package experiment
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"time"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
@@ -15,16 +15,16 @@ import (
 // ErrBusy means that another experiment is under way on the same cluster.
 var ErrBusy = errors.New("another experiment is under way on this cluster; wait until it has ended")
 
-// clusterLock prevents concurrent experiments on a cluster. It is built on ordinary
+// clusterLock prevents concurrent experiments with one brand. It is built on ordinary
 // deposits into a shared wallet.
 //
-// Time is divided into slots, each with its own idempotency key. An experiment claims
-// a slot by depositing a random amount with that key. A second experiment would send
-// that key with a different amount, which the ledger rejects as key_reused.
+// Time is divided into slots, each with its own idempotency key. An experiment claims a slot
+// by depositing one minor unit with that key, and the reason in the ledger names the owner.
+// Older runners deposit a random amount, so the ledger refuses their claim or ours as key_reused.
 type clusterLock struct {
 	operator *client.Operator
 	wallet   string
-	amount   int64
+	owner    string
 }
 
 // lockSpan is the length of the time slots for which the cluster lock is claimed. It
@@ -37,18 +37,21 @@ func newClusterLock(ctx context.Context, c *client.Client, token, home string) (
 	if err != nil {
 		return nil, fmt.Errorf("open the wallet for the experiment lock: %w", err)
 	}
-	return &clusterLock{operator: operator, wallet: opened.GetWallet().GetWallet(), amount: 1 + rand.Int64N(1_000_000)}, nil //nolint:gosec // not security-sensitive
+	return &clusterLock{operator: operator, wallet: opened.GetWallet().GetWallet(), owner: "chaos " + rand.Text()}, nil
 }
 
 // take claims the lock for the current time slot and the next. It returns ErrBusy if
 // another experiment holds either slot.
 func (t *clusterLock) take(ctx context.Context) error {
 	for _, at := range []time.Time{time.Now(), time.Now().Add(lockSpan)} {
-		_, err := t.operator.Deposit(ctx, &edgereelv1.DepositRequest{
-			Wallet: t.wallet, TransactionId: fmt.Sprintf("chaos-turn-%d", at.UnixNano()/int64(lockSpan)), AmountMinor: t.amount, Currency: currency, Reason: "chaos",
-		})
+		key := fmt.Sprintf("chaos-turn-%d", at.UnixNano()/int64(lockSpan))
+		_, err := t.operator.Deposit(ctx, &edgereelv1.DepositRequest{Wallet: t.wallet, TransactionId: key, AmountMinor: 1, Currency: currency, Reason: t.owner})
+		var found *edgereelv1.LookUpTransactionResponse
+		if err == nil {
+			found, err = t.operator.LookUpTransaction(ctx, &edgereelv1.LookUpTransactionRequest{Wallet: t.wallet, TransactionId: key})
+		}
 		switch {
-		case client.CodeOf(err) == "key_reused":
+		case client.CodeOf(err) == "key_reused", err == nil && found.GetTransaction().GetReason() != t.owner:
 			return ErrBusy
 		case err != nil:
 			return fmt.Errorf("acquire the experiment lock: %w", err)
@@ -80,6 +83,6 @@ func (t *clusterLock) await(ctx context.Context, progress func(string)) error {
 // unavailable, but during that time no other experiment can acquire the lock either.
 func (t *clusterLock) keep(ctx context.Context) {
 	for wait.For(ctx, lockSpan/2) {
-		_ = t.take(ctx) // a failed renewal is retried in the next iteration
+		_ = t.take(context.WithoutCancel(ctx)) // a failed renewal is retried in the next iteration
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/chaos/scenario"
+	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/internal/util/wait"
 )
 
@@ -40,9 +41,13 @@ func (r *run) status(ctx context.Context, name string) (*edgereelv1.StatusRespon
 }
 
 func (r *run) statusWithin(ctx context.Context, name string, limit time.Duration) (*edgereelv1.StatusResponse, error) {
+	return statusOf(ctx, r.client, name, r.token, limit)
+}
+
+func statusOf(ctx context.Context, c *client.Client, name, token string, limit time.Duration) (*edgereelv1.StatusResponse, error) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	node, err := r.client.Node(name, r.token)
+	node, err := c.Node(name, token)
 	if err != nil {
 		return nil, err
 	}

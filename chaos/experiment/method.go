@@ -47,7 +47,8 @@ func (e *evidence) doubts() []doubt {
 	}
 	plan := e.scenario.Plan()
 	if len(plan) == 0 {
-		return m.doubts // not reached for a validated file
+		m.watched()
+		return m.doubts
 	}
 	began, ended := m.steady(plan)
 	for id, i := range plan {
@@ -62,6 +63,14 @@ func (e *evidence) doubts() []doubt {
 		}
 	}
 	return m.doubts
+}
+
+// watched checks a run that injected nothing itself.
+func (m *method) watched() {
+	m.steady([]scenario.Injection{{}})
+	if _, count := m.event(EventHeal, 1); count == 0 {
+		m.doubt(Aborted, "no fault was visible while the run watched: no node restarted or was lost by the others")
+	}
 }
 
 func (m *method) doubt(v Verdict, format string, args ...any) {

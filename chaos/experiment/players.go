@@ -88,8 +88,8 @@ func (r *run) openBrand(ctx context.Context, group uint64, keeper *casino) ([]lo
 // openWallets opens and funds wallets. The label makes their players' names unique.
 // If a casino is given, it keeps their balances.
 func (r *run) openWallets(ctx context.Context, label string, count, concurrency int, keeper *casino) ([]load.Seat, error) {
-	token, cfg := r.token, load.OpenConfig{
-		Currency: currency, HomeRegions: r.homes, AmountMinor: fundsMinor, TTLSeconds: tokenSeconds, Name: r.name + "-" + label, Concurrency: concurrency,
+	token, cfg := r.paymentToken(), load.OpenConfig{
+		Currency: currency, HomeRegions: r.homes, AmountMinor: r.funds(), TTLSeconds: tokenSeconds, Name: r.name + "-" + label, Concurrency: concurrency,
 	}
 	if keeper != nil {
 		token, cfg.CasinoToken = keeper.token, keeper.openAccount
@@ -101,7 +101,7 @@ func (r *run) workload(group uint64, seats []load.Seat, game string) load.Config
 	return load.Config{
 		OutlastCasino: true,
 		Client:        r.access, Seats: seats, Game: game, StakeMinor: r.cfg.StakeMinor, Rounds: 1 << 30, Seed: r.cfg.Seed + group,
-		OperatorToken: r.token, TopUpMinor: fundsMinor, Currency: currency, Think: time.Duration(r.cfg.Scenario.Load.Think),
+		OperatorToken: r.paymentToken(), TopUpMinor: r.funds(), Currency: currency, Think: time.Duration(r.cfg.Scenario.Load.Think),
 		Record: r.recordPlay,
 	}
 }

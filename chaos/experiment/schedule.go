@@ -20,19 +20,28 @@ func (r *run) faults(ctx context.Context) {
 	var work sync.WaitGroup
 	work.Go(func() { r.guard(ctx, abort, began) })
 	length := time.Duration(r.cfg.Scenario.Length)
-	if r.cfg.Scenario.BlastRadius.AwaitReturn {
+	if in := r.existing(); in != nil {
+		length += in.faults(ctx, abort, began)
+	} else if r.cfg.Scenario.BlastRadius.AwaitReturn {
 		length += r.inTurn(ctx, abort, began)
 	} else {
-		for id, i := range r.cfg.Scenario.Plan() {
-			work.Go(func() {
-				if wait.For(ctx, time.Until(began.Add(i.At-i.Ahead()))) {
-					r.fault(ctx, id+1, i, began.Add(i.At))
-				}
-			})
-		}
+		work.Go(func() { r.onSchedule(ctx, began) })
 	}
 	wait.For(ctx, time.Until(began.Add(length)))
 	abort(nil)
+	work.Wait()
+}
+
+// onSchedule injects each fault at its time, and returns when all have ended.
+func (r *run) onSchedule(ctx context.Context, began time.Time) {
+	var work sync.WaitGroup
+	for id, i := range r.cfg.Scenario.Plan() {
+		work.Go(func() {
+			if wait.For(ctx, time.Until(began.Add(i.At-i.Ahead()))) {
+				r.fault(ctx, id+1, i, began.Add(i.At))
+			}
+		})
+	}
 	work.Wait()
 }
 
@@ -43,6 +52,10 @@ func (r *run) inTurn(ctx context.Context, abort context.CancelCauseFunc, began t
 	for id, i := range r.cfg.Scenario.Plan() {
 		at := began.Add(i.At + late)
 		if !wait.For(ctx, time.Until(at.Add(-i.Ahead()))) {
+			break
+		}
+		if in := r.existing(); in != nil && !in.mayInject(ctx) {
+			abort(nil)
 			break
 		}
 		nodes := r.fault(ctx, id+1, i, at)
@@ -127,10 +140,18 @@ func (r *run) fault(ctx context.Context, id int, i scenario.Injection, at time.T
 		return nodes
 	}
 	event.Kind, event.Text = EventHeal, made.says
+	if made.seen != nil {
+		event.Text = made.seen()
+	}
 	if made.packets != nil {
 		event.Packets = made.packets()
 	}
 	r.event(event)
+	if made.confirm != nil {
+		if err := made.confirm(ctx); err != nil {
+			trouble(err)
+		}
+	}
 	return nodes
 }
 
@@ -144,6 +165,9 @@ func (r *run) choose(whom scenario.Selector) (nodes []string) {
 // inject starts a fault. An abort does not interrupt that, because a partial fault may be
 // impossible to heal. Growing and shrinking take long and need no healing.
 func (r *run) inject(ctx context.Context, id int, i scenario.Injection, nodes []string) (effect, error) {
+	if in := r.existing(); in != nil && !injectedByNode(i.Fault) {
+		return in.make(ctx, i, nodes) // the guard limits a command, and heals after a partial one
+	}
 	limit := resizeLimit
 	if i.Fault.Name != faultGrow && i.Fault.Name != faultShrink {
 		ctx, limit = context.WithoutCancel(ctx), faultLimit

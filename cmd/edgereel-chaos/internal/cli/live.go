@@ -15,13 +15,19 @@ import (
 	"github.com/edgereel/edgereel/chaos/experiment"
 	"github.com/edgereel/edgereel/chaos/outside"
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
+	"github.com/edgereel/edgereel/internal/util/termtext"
 )
+
+// maxStake keeps the amounts of a dry run from overflowing.
+const maxStake = 1_000_000_000
 
 type liveCommand struct {
 	Scenario   string `arg:"" help:"A scenario file, or the name of a built-in scenario."`
 	Cluster    string `help:"The cluster file. Defaults to $$EDGEREEL_CLUSTER, then to the most recent dev cluster." placeholder:"FILE"`
 	Token      string `required:"" env:"EDGEREEL_CHAOS_TOKEN_FILE" help:"File containing a token with the chaos role; see edgereel-chaos token." placeholder:"FILE"`
-	Kubernetes string `help:"Namespace of the nodes' pods, which must be named after the nodes. By default the nodes are local processes." placeholder:"NAMESPACE"`
+	Inject     string `help:"Shell command that injects the fault into the node $$NODE in $$REGION, and then exits." placeholder:"COMMAND" and:"commands" xor:"platform"`
+	Heal       string `help:"Shell command that ends the fault. It must be safe to repeat." placeholder:"COMMAND" and:"commands"`
+	Kubernetes string `help:"Namespace of pods that are named after their nodes. For the Helm chart, use --inject and --heal." placeholder:"NAMESPACE" xor:"platform"`
 	Confirm    string `help:"Name of the cluster, to confirm the run. Without it, no fault is injected." placeholder:"CLUSTER"`
 	Out        string `placeholder:"DIR" help:"Directory for the results; it must be new or empty."`
 	Seed       uint64 `help:"Seed for all random choices; 0 picks a random seed." default:"0"`
@@ -32,19 +38,26 @@ type liveCommand struct {
 
 // Help implements kong.HelpProvider.
 func (*liveCommand) Help() string {
-	return `Injects faults into an existing cluster. Without --confirm, it only prints the planned
-actions and the affected nodes. The experiment opens and funds wallets for its own
-test players and touches no other wallet.
+	return `Judges how an existing cluster copes with a fault. Without --confirm, it only prints the
+planned actions, and whose money would move. The test players belong to the token's
+brand, so use a brand for tests. Their wallets are emptied at the end.
 
-Every fault is leased: if this process dies or hangs, the fault heals within 10 s.
+The commands of --inject and --heal run once for each selected node, with the variables
+NODE, REGION, FAULT and FAULT_SECONDS. Without them, the nodes must be local processes.
+If the scenario has a length but no method, the run only watches while you inject a
+fault. If a fault has no visible effect, the verdict is aborted.
+
+Every fault is leased: if this process dies or hangs, healing starts within 10 s.
 Ctrl-C heals all faults and aborts the run. The results, the verdict and the exit
-codes are the same as for the run command.
+codes are the same as for the run command. See docs/operate/game-day.md.
 
 Examples:
 
-    edgereel-chaos token --keys cluster/keys/tokens.json > chaos.token
+    edgereel-chaos token --operator gameday --keys prod/keys/tokens.json > chaos.token
     edgereel-chaos live freeze-leader --token chaos.token
-    edgereel-chaos live freeze-leader --token chaos.token --confirm dev-1a2b3c4d --out game-day`
+    edgereel-chaos live stop-region.yaml --token chaos.token --confirm prod --out game-day \
+      --inject 'ssh "$NODE" sudo systemctl stop edgereel' \
+      --heal 'ssh "$NODE" sudo systemctl start --no-block edgereel'`
 }
 
 func (c *liveCommand) Run(ctx context.Context, std *streams) error {
@@ -55,6 +68,9 @@ func (c *liveCommand) Run(ctx context.Context, std *streams) error {
 	if c.Confirm != "" && c.Out == "" {
 		return usage(errors.New("specify a directory for the results with --out"))
 	}
+	if c.Stake < 1 || c.Stake > maxStake {
+		return usage(fmt.Errorf("--stake %d is not between 1 and %d", c.Stake, maxStake))
+	}
 	e, err := c.existing()
 	if err != nil {
 		return usage(err)
@@ -64,7 +80,7 @@ func (c *liveCommand) Run(ctx context.Context, std *streams) error {
 	}
 	cfg := experiment.Config{
 		Scenario: s, Text: text, Dir: c.Out, Seed: c.Seed,
-		Replay: fmt.Sprintf("edgereel-chaos live %s --seed %d --confirm %s --out NEW", c.Scenario, c.Seed, c.Confirm), Game: c.Game, StakeMinor: c.Stake,
+		Replay: c.replay(), Game: c.Game, StakeMinor: c.Stake,
 		Progress: func(text string) { fmt.Fprintln(std.err, text) },
 	}
 	ctx, stop := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
@@ -75,16 +91,27 @@ func (c *liveCommand) Run(ctx context.Context, std *streams) error {
 	r, err := experiment.Live(ctx, cfg, e, c.Confirm)
 	switch {
 	case errors.Is(err, context.Canceled):
-		return &failure{experiment.Aborted.ExitCode(), errors.New("the run was interrupted; all faults have been healed")}
+		return &failure{experiment.Aborted.ExitCode(), err}
 	case err != nil:
 		return err
 	}
 	return conclude(std, c.Out, r, c.JSON)
 }
 
+// replay returns the command that repeats the run.
+func (c *liveCommand) replay() string {
+	line := fmt.Sprintf("edgereel-chaos live %s --seed %d --confirm %s --out NEW --stake %d", termtext.ShellWord(c.Scenario), c.Seed, c.Confirm, c.Stake)
+	for _, flag := range [][2]string{{"game", c.Game}, {"kubernetes", c.Kubernetes}, {"inject", c.Inject}, {"heal", c.Heal}} {
+		if flag[1] != "" {
+			line += " --" + flag[0] + " " + termtext.ShellWord(flag[1])
+		}
+	}
+	return line
+}
+
 // existing describes the target cluster, based on the cluster file and the flags.
 func (c *liveCommand) existing() (experiment.Existing, error) {
-	e := experiment.Existing{Admins: map[string]string{}}
+	e := experiment.Existing{Admins: map[string]string{}, Inject: c.Inject, Heal: c.Heal}
 	file, err := clusterfile.Open(c.Cluster)
 	if err != nil {
 		return e, err
@@ -102,7 +129,7 @@ func (c *liveCommand) existing() (experiment.Existing, error) {
 	}
 	e.Adapter = outside.Local{PID: func(node string) (int, error) { return pidOf(file.Path, node) }}
 	if c.Kubernetes != "" {
-		e.Adapter = outside.Kubernetes{Namespace: c.Kubernetes}
+		e.Adapter = &namedPods{Kubernetes: outside.Kubernetes{Namespace: c.Kubernetes}}
 	}
 	self, err := os.Executable()
 	e.Guard = []string{self, "guard"}
@@ -134,7 +161,11 @@ func (c *liveCommand) rehearse(ctx context.Context, std *streams, cfg experiment
 		return json.NewEncoder(std.out).Encode(r)
 	}
 	w := tabwriter.NewWriter(std.out, 0, 4, 2, ' ', 0)
-	fmt.Fprintln(w, "AT\tFOR\tFAULT\tNODES\tPLANNED ACTION")
+	if len(r.Faults) == 0 {
+		fmt.Fprintf(w, "The run injects nothing. It watches for %s while you inject and heal a fault.\n", cfg.Scenario.Length)
+	} else {
+		fmt.Fprintln(w, "AT\tFOR\tFAULT\tNODES\tPLANNED ACTION")
+	}
 	for _, f := range r.Faults {
 		for i, line := range f.Does {
 			if i > 0 {
@@ -145,6 +176,10 @@ func (c *liveCommand) rehearse(ctx context.Context, std *streams, cfg experiment
 		}
 	}
 	_ = w.Flush()
+	fmt.Fprintf(std.out, "\n%s\n", r.Money)
+	for _, warning := range r.Warnings {
+		fmt.Fprintf(std.out, "\nWarning: %s.\n", warning)
+	}
 	fmt.Fprintf(std.out, "\nNothing was done. To do it, add --confirm %s --out DIR.\n", r.Cluster)
 	return nil
 }

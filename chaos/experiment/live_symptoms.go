@@ -1,0 +1,92 @@
+package experiment
+
+import (
+	"slices"
+	"time"
+
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+)
+
+const memberAlive = "alive"
+
+// leastLostPackets keeps a few stray losses from counting as a lossy link.
+const leastLostPackets = 5
+
+// mostOf reports whether more than half of the responding witnesses confirm something about a
+// node. One is not enough, because a node that is cut off reports all the others as lost.
+func (all statuses) mostOf(witnesses []string, node string, confirms func(witness string) bool) bool {
+	votes := 0
+	for _, w := range witnesses {
+		switch {
+		case w == node || all[w] == nil:
+		case confirms(w):
+			votes++
+		default:
+			votes--
+		}
+	}
+	return votes > 0
+}
+
+// lost reports whether the witnesses cannot reach the node. Its silence alone counts only if they
+// are silent too, because the fault may be on the runner's path.
+func (all statuses) lost(node string, witnesses []string) bool {
+	if !slices.ContainsFunc(witnesses, func(w string) bool { return w != node && all[w] != nil }) {
+		return all[node] == nil
+	}
+	health := all.voterHealth()
+	return all.mostOf(witnesses, node, func(w string) bool {
+		alive := slices.ContainsFunc(all[w].GetMembers(), func(m *edgereelv1.Member) bool { return m.GetNode() == node && m.GetState() == memberAlive })
+		// Gossip finds a way around a single cut link.
+		return !alive || slices.ContainsFunc(health, func(v *edgereelv1.VoterHealth) bool {
+			return v.GetNode() == w && slices.Contains(v.GetUnreached(), node)
+		})
+	})
+}
+
+// voterHealth returns what the leaders report about their voters.
+func (all statuses) voterHealth() (voters []*edgereelv1.VoterHealth) {
+	for _, status := range all {
+		for _, s := range status.GetShards() {
+			voters = append(voters, s.GetHealth().GetVoters()...)
+		}
+	}
+	return voters
+}
+
+// restarted reports whether the node is another process than before.
+func (all statuses) restarted(node string, before statuses) bool {
+	was, is := before[node].GetDigests(), all[node].GetDigests()
+	return was != nil && is.GetOccasion() == "start" && is.GetMeasuredAtMs() != was.GetMeasuredAtMs()
+}
+
+func (all statuses) link(from, to string) *edgereelv1.MeshLink {
+	for _, l := range all[from].GetLinks() {
+		if l.GetPeer() == to {
+			return l
+		}
+	}
+	return nil
+}
+
+// slower reports whether the round trips to the node have grown by at least half of the delay.
+func (all statuses) slower(node string, witnesses []string, before statuses, delay time.Duration) bool {
+	return all.mostOf(witnesses, node, func(w string) bool {
+		was, is := before.link(w, node), all.link(w, node)
+		return was != nil && int64(is.GetRoundTripUs())-int64(was.GetRoundTripUs()) >= delay.Microseconds()/2
+	})
+}
+
+// lossier reports whether the share of lost packets on the node's links, counted from the statuses
+// in since, exceeds the share before the fault by a quarter of percent. QUIC does not count every loss.
+func (all statuses) lossier(node string, witnesses []string, before, since statuses, percent float64) bool {
+	loses := func(from, to string) bool {
+		usual, was, is := before.link(from, to), since.link(from, to), all.link(from, to)
+		if was == nil || is.GetSentPackets() <= was.GetSentPackets() || is.GetLostPackets() < was.GetLostPackets()+leastLostPackets {
+			return false
+		}
+		share := float64(is.GetLostPackets()-was.GetLostPackets()) / float64(is.GetSentPackets()-was.GetSentPackets())
+		return 100*(share-float64(usual.GetLostPackets())/float64(usual.GetSentPackets()+1)) >= percent/4
+	}
+	return all.mostOf(witnesses, node, func(w string) bool { return loses(w, node) || loses(node, w) })
+}

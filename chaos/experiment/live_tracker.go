@@ -1,0 +1,134 @@
+package experiment
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/edgereel/edgereel/chaos/outside"
+	"github.com/edgereel/edgereel/chaos/scenario"
+	"github.com/edgereel/edgereel/internal/util/wait"
+)
+
+const (
+	// leastSamples is how many samples in a row must show a symptom. A lossy link causes shorter ones.
+	leastSamples = 6
+	// lossSamples is the number of samples over which packet loss is measured.
+	lossSamples = 20
+	// noticedWithin is how long a fault must last for the other nodes to report it for certain.
+	noticedWithin = 10 * time.Second
+)
+
+// needsEvidence reports whether a fault must show in the nodes' statuses. A node confirms a call to
+// its fault API itself, and the kernel confirms a signal whose effect may be too short to show.
+func (in *existing) needsEvidence(i scenario.Injection) bool {
+	_, local := in.Adapter.(outside.Local)
+	return !injectedByNode(i.Fault) && (in.Inject != "" || !local || i.For >= noticedWithin)
+}
+
+// tracker collects the evidence that a fault has had an effect on each of its nodes.
+type tracker struct {
+	in               *existing
+	fault            scenario.Injection
+	nodes, witnesses []string
+	before           statuses
+	// stop ends the sampling. Until then, only the sampling goroutine uses the fields below.
+	stop   func()
+	recent []statuses
+	// streak counts each node's latest samples with a symptom, and longest is its maximum.
+	streak, longest map[string]int
+	seen            map[string]string
+}
+
+func (in *existing) track(i scenario.Injection, nodes []string) *tracker {
+	t := &tracker{in: in, fault: i, nodes: nodes, before: in.observer.view(), streak: map[string]int{}, longest: map[string]int{}, seen: map[string]string{}}
+	peers := in.run.names()
+	if !i.Peer.IsZero() {
+		peers = in.run.choose(i.Peer)
+	}
+	if t.witnesses = slices.DeleteFunc(peers, func(n string) bool { return slices.Contains(nodes, n) }); len(t.witnesses) == 0 {
+		t.witnesses = nodes
+	}
+	stop := untilHealed(in.background, func(ctx context.Context) error {
+		for wait.For(ctx, pollInterval) {
+			t.sample(in.observer.view())
+		}
+		return nil
+	})
+	t.stop = func() { _ = stop(in.background) }
+	return t
+}
+
+func (t *tracker) sample(now statuses) {
+	symptoms := t.symptoms(now)
+	for _, node := range t.nodes {
+		if t.streak[node]++; symptoms[node] == "" {
+			t.streak[node] = 0
+		}
+		if n := t.streak[node]; n >= leastSamples && n > t.longest[node] {
+			t.longest[node], t.seen[node] = n, fmt.Sprintf("%s was %s for %.0f s", node, symptoms[node], (time.Duration(n)*pollInterval).Seconds())
+		} else if t.seen[node] == "" && t.fault.Fault.Downs && now.restarted(node, t.before) {
+			t.seen[node] = node + " restarted"
+		}
+	}
+}
+
+// symptoms describes each node that shows the fault now.
+func (t *tracker) symptoms(now statuses) map[string]string {
+	t.recent = append(t.recent[max(0, len(t.recent)-lossSamples):], now)
+	var delay time.Duration
+	var percent float64
+	if ruleOf := linkRules()[t.fault.Fault.Name]; ruleOf != nil {
+		rule := ruleOf(t.fault.With)
+		delay, percent = rule.Delay, 100*rule.Loss
+	}
+	found := map[string]string{}
+	for _, node := range t.nodes {
+		switch lost := now.lost(node, t.witnesses); {
+		case lost && now[node] == nil:
+			found[node] = "unreachable"
+		case lost:
+			found[node] = "cut off from its peers but not from the players"
+		case delay > 0 && now.slower(node, t.witnesses, t.before, delay):
+			found[node] = "slow to reach"
+		case percent > 0 && now.lossier(node, t.witnesses, t.before, t.recent[0], percent):
+			found[node] = "losing packets"
+		}
+	}
+	return found
+}
+
+func (t *tracker) describe() string {
+	var texts []string
+	for _, node := range t.nodes {
+		if text := t.seen[node]; text != "" {
+			texts = append(texts, "("+text+")")
+		}
+	}
+	return strings.Join(texts, " ")
+}
+
+// confirm returns an error unless the fault has shown on every node and no longer does. A heal
+// command can succeed without healing, so it waits for that even if ctx is canceled.
+func (t *tracker) confirm(ctx context.Context) error {
+	if t.in.oneAtATime() || ctx.Err() != nil { // otherwise another fault may cause the symptom
+		remains := t.in.await(t.in.background, func(now statuses) string {
+			for node, symptom := range t.symptoms(now) {
+				return node + " is still " + symptom
+			}
+			return ""
+		})
+		if remains != "" {
+			t.in.unhealed.Store(true)
+			return fmt.Errorf("not healed: %s after %s; check the heal command and the node's log, or raise heal.within", remains, t.in.patience())
+		}
+	}
+	unaffected := slices.DeleteFunc(slices.Clone(t.nodes), func(node string) bool { return t.seen[node] != "" })
+	if len(unaffected) > 0 && ctx.Err() == nil {
+		return fmt.Errorf("it had no visible effect on %s, so the run proves nothing; check the command (see --inject), and let the fault last at least %s",
+			strings.Join(unaffected, ", "), noticedWithin)
+	}
+	return nil
+}
