@@ -48,6 +48,7 @@ unpack() {
 }
 
 need ip iproute2
+need nft nftables
 unpack edgereel/helm from_conda kubernetes-helm=4.2.0
 [ "${1-}" = node ] || exit 0
 

@@ -55,6 +55,7 @@ func TestLong_Kubernetes(t *testing.T) {
 		{"upgrade", c.upgrade},
 		{"delete a voter's pod", c.deletePod},
 		{"kill a voter", c.killVoter},
+		{"hold a game day", c.holdGameDay},
 		{"rotate the CA", c.rotateCA},
 		{"replace a lost volume", c.replaceVolume},
 		{"run the drill", c.drill},

@@ -56,6 +56,7 @@ func rerunWithTestNode(t *testing.T) {
 	}
 	build(released.Latest().Source(t), "old", released.Latest().Version)
 	build(filepath.Dir(deployFolder), "new", programRelease)
+	in(t, ".", "cp", chaosProgram(t), filepath.Join(dir, "new"))
 
 	// The script needs SIGTERM to clean up, and gets it even if this process is killed.
 	cmd := exec.CommandContext(context.WithoutCancel(t.Context()), testNodeScript, "run", "env", testNodeBinariesEnv+"="+dir,
