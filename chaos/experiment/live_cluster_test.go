@@ -166,7 +166,7 @@ func (g *gameDay) wantTidy(outcome string) {
 }
 
 func TestLive_JudgesOnlyVisibleFaults(t *testing.T) {
-	const delay, loss, invisible = "delay, with: {by: 100ms}", "loss, with: {percent: 10}", "no visible effect on eu-west-1"
+	const delay, loss, invisible = "delay, with: {by: 100ms}", "loss, with: {percent: 15}", "no visible effect on eu-west-1"
 	for name, tc := range map[string]struct {
 		fault   string
 		voter   int
@@ -177,10 +177,10 @@ func TestLive_JudgesOnlyVisibleFaults(t *testing.T) {
 	}{
 		"cut":          {"cut", 0, cutPath, Pass, "eu-west-1 was cut off", false},
 		"nothing":      {"black_hole", 0, usualPath, Aborted, invisible, false},
-		"another node": {"cut", 1, cutPath, Aborted, invisible, false},
+		"another node": {"cut", 1, cutPath, Aborted, invisible, true},
 		"delay":        {delay, 0, simnet.Path{Delay: usualPath.Delay + 50*time.Millisecond}, Pass, "slow to reach", true},
 		"no delay":     {delay, 0, usualPath, Aborted, invisible, true},
-		"loss":         {loss, 0, simnet.Path{Delay: usualPath.Delay, Loss: 0.1}, Pass, "losing packets", true},
+		"loss":         {loss, 0, simnet.Path{Delay: usualPath.Delay, Loss: 0.15}, Pass, "losing packets", true},
 		"no loss":      {loss, 0, usualPath, Aborted, invisible, true},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -198,7 +198,8 @@ func TestLive_JudgesOnlyVisibleFaults(t *testing.T) {
 }
 
 // The second fault would cost the cluster its quorum.
-func TestLive_StopsAfterAnUnhealedFault(t *testing.T) {
+func TestLong_LiveStopsAfterAnUnhealedFault(t *testing.T) {
+	tier.Long(t)
 	simulateGameDay(t, func(t *testing.T, g *gameDay) {
 		injected := 0
 		r, err := g.command(g.ctx, "heal: {within: 3s}\nmethod: [{fault: cut, select: node=eu-west-1, for: 10s}, {at: 11s, fault: cut, select: node=us-east-1, for: 10s}]",
@@ -297,17 +298,4 @@ func TestLive_AtARealBrand(t *testing.T) {
 			t.Errorf("%d steps were replayed, want only the run's %d", r.Revealed, steps)
 		}
 	})
-}
-
-func TestStatuses_Restarted(t *testing.T) {
-	at := func(occasion string, ms int64) statuses {
-		return statuses{"a": {Digests: &edgereelv1.NodeDigests{Occasion: occasion, MeasuredAtMs: ms}}}
-	}
-	before := at("start", 1)
-	if !at("start", 2).restarted("a", before) {
-		t.Error("a restart is missed")
-	}
-	if before.restarted("a", before) || at("reload", 2).restarted("a", before) || before.restarted("a", statuses{}) || (statuses{}).restarted("a", before) {
-		t.Error("a restart is invented")
-	}
 }

@@ -69,24 +69,40 @@ func (all statuses) link(from, to string) *edgereelv1.MeshLink {
 	return nil
 }
 
+// roundTripUS returns the longer of a node's two measurements. A link's figure follows a change
+// slowly, and gossip probes time out on a very slow link.
+func (all statuses) roundTripUS(from, to string) int64 {
+	longest := all.link(from, to).GetRoundTripUs()
+	for _, m := range all[from].GetMembers() {
+		if m.GetNode() == to {
+			longest = max(longest, m.GetRoundTripUs())
+		}
+	}
+	return int64(longest)
+}
+
 // slower reports whether the round trips to the node have grown by at least half of the delay.
 func (all statuses) slower(node string, witnesses []string, before statuses, delay time.Duration) bool {
 	return all.mostOf(witnesses, node, func(w string) bool {
-		was, is := before.link(w, node), all.link(w, node)
-		return was != nil && int64(is.GetRoundTripUs())-int64(was.GetRoundTripUs()) >= delay.Microseconds()/2
+		was := before.roundTripUS(w, node)
+		return was > 0 && all.roundTripUS(w, node)-was >= delay.Microseconds()/2
 	})
 }
 
-// lossier reports whether the share of lost packets on the node's links, counted from the statuses
-// in since, exceeds the share before the fault by a quarter of percent. QUIC does not count every loss.
-func (all statuses) lossier(node string, witnesses []string, before, since statuses, percent float64) bool {
+// lossier reports whether the share of lost packets on the node's links in the recent samples
+// exceeds the share before the fault by a tenth of percent. QUIC counts only some of the losses.
+func (all statuses) lossier(node string, witnesses []string, before statuses, recent []statuses, percent float64) bool {
 	loses := func(from, to string) bool {
-		usual, was, is := before.link(from, to), since.link(from, to), all.link(from, to)
-		if was == nil || is.GetSentPackets() <= was.GetSentPackets() || is.GetLostPackets() < was.GetLostPackets()+leastLostPackets {
-			return false
+		var sent, lost float64
+		for i := 1; i < len(recent); i++ {
+			// The counts cover the last two minutes, so they drop whenever old traffic leaves them.
+			if was, is := recent[i-1].link(from, to), recent[i].link(from, to); was != nil && is.GetSentPackets() > was.GetSentPackets() {
+				sent += float64(is.GetSentPackets() - was.GetSentPackets())
+				lost += float64(is.GetLostPackets()) - float64(was.GetLostPackets())
+			}
 		}
-		share := float64(is.GetLostPackets()-was.GetLostPackets()) / float64(is.GetSentPackets()-was.GetSentPackets())
-		return 100*(share-float64(usual.GetLostPackets())/float64(usual.GetSentPackets()+1)) >= percent/4
+		usual := before.link(from, to)
+		return lost >= leastLostPackets && 100*(lost/sent-float64(usual.GetLostPackets())/float64(usual.GetSentPackets()+1)) >= percent/10
 	}
 	return all.mostOf(witnesses, node, func(w string) bool { return loses(w, node) || loses(node, w) })
 }

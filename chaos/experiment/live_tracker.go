@@ -16,7 +16,7 @@ const (
 	// leastSamples is how many samples in a row must show a symptom. A lossy link causes shorter ones.
 	leastSamples = 6
 	// lossSamples is the number of samples over which packet loss is measured.
-	lossSamples = 20
+	lossSamples = 40
 	// noticedWithin is how long a fault must last for the other nodes to report it for certain.
 	noticedWithin = 10 * time.Second
 )
@@ -93,7 +93,7 @@ func (t *tracker) symptoms(now statuses) map[string]string {
 			found[node] = "cut off from its peers but not from the players"
 		case delay > 0 && now.slower(node, t.witnesses, t.before, delay):
 			found[node] = "slow to reach"
-		case percent > 0 && now.lossier(node, t.witnesses, t.before, t.recent[0], percent):
+		case percent > 0 && now.lossier(node, t.witnesses, t.before, t.recent, percent):
 			found[node] = "losing packets"
 		}
 	}
