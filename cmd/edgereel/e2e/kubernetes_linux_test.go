@@ -56,6 +56,7 @@ func TestLong_Kubernetes(t *testing.T) {
 		{"delete a voter's pod", c.deletePod},
 		{"kill a voter", c.killVoter},
 		{"reboot with a region down", c.rebootWithRegionDown},
+		{"hold a game day", c.holdGameDay},
 		{"rotate the CA", c.rotateCA},
 		{"replace a lost volume", c.replaceVolume},
 		{"run the drill", c.drill},
