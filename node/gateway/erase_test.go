@@ -41,7 +41,12 @@ func newErasing(t *testing.T) *erasing {
 	})
 	e.services = map[uint32]*leader.Service{}
 	for i, s := range e.ledgers {
-		e.services[uint32(i+1)] = leader.New(leader.Config{Group: s, Journal: s, Directory: e.ledgers[0].Directory, Now: time.Now, Logger: slog.New(slog.DiscardHandler)})
+		e.services[uint32(i+1)] = leader.New(leader.Config{
+			Group: s, Journal: s, Directory: e.ledgers[0].Directory, Now: time.Now, Logger: slog.New(slog.DiscardHandler),
+			CallWallet: func(ctx context.Context, id wallet.ID, call leader.Call, res proto.Message) error {
+				return e.Call(ctx, e.slots.Of(id.Slot()), leader.ProcedureOf(call.Request), call, res)
+			},
+		})
 	}
 	return e
 }

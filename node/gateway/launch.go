@@ -47,17 +47,20 @@ func (l launches) Launch(ctx context.Context, req *edgereelv1.LaunchRequest) (*e
 		return nil, err
 	}
 	login := &edgereelv1.SetCasinoTokenRequest{Player: req.GetPlayer(), CasinoToken: req.GetCasinoToken(), Game: launch.Game}
+	checked := &edgereelv1.CheckLaunchResponse{}
+	check := func(id string) error {
+		launch.Wallet = id
+		return l.route(ctx, &edgereelv1.CheckLaunchRequest{Wallet: id, Game: launch.Game}, checked)
+	}
 	if launch.DemoCurrency != "" {
 		admitted(ctx).principal.Game, admitted(ctx).principal.DemoCurrency = launch.Game, launch.DemoCurrency
-		launch.Wallet, err = l.demoWallet(req.GetDemoRegion())
+		if launch.Wallet, err = l.demoWallet(req.GetDemoRegion()); err == nil {
+			err = check(launch.Wallet)
+		}
 	} else if err = l.checkCasinoToken(ctx, login); err == nil {
-		launch.Wallet, err = l.findWallet(ctx, req)
+		err = l.checkWallet(ctx, req, check)
 	}
 	if err != nil {
-		return nil, err
-	}
-	checked := &edgereelv1.CheckLaunchResponse{}
-	if err := l.route(ctx, &edgereelv1.CheckLaunchRequest{Wallet: launch.Wallet, Game: launch.Game}, checked); err != nil {
 		return nil, err
 	}
 	if launch.DemoCurrency != "" {
@@ -134,6 +137,38 @@ func parseLaunch(req *edgereelv1.LaunchRequest) (token.Launch, error) {
 func isOptionalWebURL(text string) bool {
 	u, err := url.Parse(text)
 	return text == "" || err == nil && u.Host != "" && (u.Scheme == "https" || u.Scheme == "http")
+}
+
+// checkWallet calls check with the player's wallet. It first tries this node's replica of the player
+// directory. Only an erasure outdates an entry, and that closes the wallet first (PROTOCOL 52), so a
+// wallet that passes the check is still the player's.
+func (l launches) checkWallet(ctx context.Context, req *edgereelv1.LaunchRequest, check func(id string) error) error {
+	if id := l.walletInReplica(ctx, req); id != "" {
+		if err := check(id); err == nil || api.DetailOf(err).GetEffect() != edgereelv1.Effect_EFFECT_NOT_APPLIED {
+			return err
+		}
+	}
+	id, err := l.findWallet(ctx, req)
+	if err != nil {
+		return err
+	}
+	return check(id)
+}
+
+// walletInReplica returns "" if the directory's leader has to be asked.
+func (l launches) walletInReplica(ctx context.Context, req *edgereelv1.LaunchRequest) (id string) {
+	if req.GetCasinoToken() != "" || l.cfg.Directory == nil {
+		return ""
+	}
+	lookup := l.cfg.Directory.Lookup(ClaimsOf(ctx).Operator, req.GetPlayer(), req.GetCurrency())
+	if replica := l.cfg.Replica(l.cfg.Router.Slots().OfDirectory(int(lookup[0])).ID); replica != nil {
+		replica.View(func(sh *wallet.Shard) {
+			if claimed, ok := sh.Claimed(lookup); ok && !claimed.IsZero() {
+				id = claimed.String()
+			}
+		})
+	}
+	return id
 }
 
 func (l launches) findWallet(ctx context.Context, req *edgereelv1.LaunchRequest) (string, error) {
