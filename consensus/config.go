@@ -101,8 +101,9 @@ type Config struct {
 	// node with a full disk is up but not healthy: it votes, but should not lead. If
 	// Up is nil, Peers.Healthy is used.
 	Up func(node string) bool
-	// Loading, if set, reports whether this node is still loading games. It then gets
-	// leadership by a transfer only as a last resort. Loading must not block.
+	// Loading, if set, reports whether this node is still loading games, or would keep players
+	// waiting for another reason. It then gets leadership by a transfer only as a last resort.
+	// Loading must not block.
 	Loading func() bool
 
 	// Bootstrap returns the operations that a new leader must commit before it serves

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -47,11 +48,17 @@ type Replica struct {
 // GiveAway transfers leadership to a voter that has the whole log. It does nothing if
 // this replica is not the leader or is the only voter. After an error this replica
 // still leads. An entry proposed during the transfer has an unknown outcome.
-func (r *Replica) GiveAway(ctx context.Context) error {
+func (r *Replica) GiveAway(ctx context.Context) error { return r.GiveTo(ctx) }
+
+// GiveTo is like GiveAway, but transfers only to one of the given voters. An empty list allows any.
+func (r *Replica) GiveTo(ctx context.Context, voters ...string) error {
 	var errs error
 	for _, v := range r.transport.Nearest(VotersOf(r.Raft), r.node) {
 		if r.Raft.State() != raft.Leader {
 			return nil
+		}
+		if len(voters) > 0 && !slices.Contains(voters, v) {
+			continue
 		}
 		err := r.transport.Transfer(ctx, r.Raft, r.node, v)
 		if err == nil {

@@ -236,7 +236,10 @@ func (g *Group) Snapshot() error {
 // Resign transfers leadership before a planned shutdown. It does nothing if this
 // replica is not the leader or is the only voter. New commands wait during the
 // transfer, so that none ends with an unknown outcome.
-func (g *Group) Resign() error {
+func (g *Group) Resign() error { return g.ResignTo() }
+
+// ResignTo is like Resign, but transfers only to one of the given voters. An empty list allows any.
+func (g *Group) ResignTo(voters ...string) error {
 	if g.raft.State() != raft.Leader {
 		return nil
 	}
@@ -250,7 +253,7 @@ func (g *Group) Resign() error {
 			<-g.slots
 		}
 	}()
-	if err := g.replica.GiveAway(context.Background()); err != nil {
+	if err := g.replica.GiveTo(context.Background(), voters...); err != nil {
 		return fmt.Errorf("transfer leadership of %s: %w", g.cfg.Name, err)
 	}
 	return nil
