@@ -29,7 +29,7 @@ func TestAuditLog_RepairsWorkWithoutTheRegistry(t *testing.T) {
 		}
 		p.start(t, 0, 1, 2)
 		p.await(t, 0, http.StatusOK, "")
-		nodes.AwaitReady(t, p.nodes[:]...)
+		nodes.AwaitReady(t, p.nodes...)
 		must(t, p.nodes[2].Close())
 		<-time.After(5 * time.Second) // virtual time, in which the shard elects a leader
 

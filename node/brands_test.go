@@ -45,7 +45,7 @@ func withBrandCluster(t *testing.T, builtIn []games.Game, test func(*testing.T, 
 		p.configs[brandEdge].Roles, p.games = []config.Role{config.RoleEdge}, builtIn
 		p.start(t, 0, 1, brandEdge)
 		p.await(t, brandEdge, http.StatusOK, "")
-		nodes.AwaitReady(t, p.nodes[:]...)
+		nodes.AwaitReady(t, p.nodes...)
 		sre, err := p.issuer(t, cluster1, 0).Operator("sre", []string{token.RoleAdmin}, time.Hour)
 		must(t, err)
 		c := &brandCluster{p, sre}
@@ -69,7 +69,7 @@ func (c *brandCluster) novaToken(t *testing.T) string {
 // awaitProfile waits until both shards and every node's copy of the registry have the same profile, and returns it.
 func (c *brandCluster) awaitProfile(t *testing.T, operator string) *wallet.Operator {
 	t.Helper()
-	nodes.AwaitReady(t, c.nodes[:]...)
+	nodes.AwaitReady(t, c.nodes...)
 	profile := poll.Value(t, "one profile everywhere", patience, func(context.Context) (want *wallet.Operator, err error) {
 		want = c.nodes[brandEdge].Registry().State().Operator(operator)
 		for i := range uint32(2) {
@@ -81,7 +81,7 @@ func (c *brandCluster) awaitProfile(t *testing.T, operator string) *wallet.Opera
 		}
 		return want, err
 	})
-	nodes.AwaitReady(t, c.nodes[:]...) // the registry may have recorded this profile in the meantime
+	nodes.AwaitReady(t, c.nodes...) // the registry may have recorded this profile in the meantime
 	return profile
 }
 

@@ -74,7 +74,7 @@ func TestReadiness_EdgeAcrossAnOutage(t *testing.T) {
 func (p *pods) leader(t *testing.T) (i int) {
 	t.Helper()
 	poll.Schedule{Limit: 15 * time.Second, Interval: 100 * time.Millisecond}.Until(t, "a leader of the shard", func() bool {
-		i = slices.IndexFunc(p.nodes[:], func(n *node.Node) bool { return n.Group(1).Leads() })
+		i = slices.IndexFunc(p.nodes, func(n *node.Node) bool { return n.Group(1).Leads() })
 		return i >= 0
 	})
 	return i

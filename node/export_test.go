@@ -23,6 +23,11 @@ func (n *Node) Releases() *releases.Service { return n.releases }
 
 func (n *Node) Blobs() *blobs.Store { return n.blobs }
 
+// GiveRegistryTo transfers leadership of the registry.
+func (n *Node) GiveRegistryTo(ctx context.Context, voter string) error {
+	return n.resignRegistry(ctx, voter)
+}
+
 // Builds is what this node's replica of a shard runs of a game.
 func (n *Node) Builds(shard uint32, game string) (b wallet.GameBuilds) {
 	n.replicas.Get(shard).Group.View(func(sh *wallet.Shard) { b, _ = sh.BuildsOf(game) })

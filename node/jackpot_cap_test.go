@@ -241,7 +241,7 @@ func TestLong_NobodyQueuesBehindClaims(t *testing.T) {
 func TestJackpot_AWinnerWaitsOnlyForTheRegistrysElection(t *testing.T) {
 	withPots(t, threeRegions, func(c *potCluster) {
 		c.setPools("acme", certainGold())
-		leader := slices.IndexFunc(c.nodes[:], func(n *node.Node) bool { return n.Registry().Leads() })
+		leader := slices.IndexFunc(c.nodes, func(n *node.Node) bool { return n.Registry().Leads() })
 		c.via = (leader + 1) % 3
 		p := c.newPlayer("acme", regions()[c.via], tableGame)
 		p.wins(p.next(), bareMinor)
@@ -303,7 +303,7 @@ func TestJackpot_TiersChangeWhileADistantRegionIsSilent(t *testing.T) {
 	tier.CI(t)
 	withPots(t, threeRegions, func(c *potCluster) {
 		c.spreadOut()
-		leader := slices.IndexFunc(c.nodes[:], func(n *node.Node) bool { return n.Registry().Leads() })
+		leader := slices.IndexFunc(c.nodes, func(n *node.Node) bool { return n.Registry().Leads() })
 		c.via = (leader + 1) % 3
 		c.setPools("acme", pools.Rare("gold", tableGame))
 		p := c.newPlayer("acme", regions()[c.via], tableGame)

@@ -86,8 +86,10 @@ func withPots(t *testing.T, layOut func(*pods), test func(*potCluster)) {
 			}
 		}
 		layOut(p)
-		p.start(t, 0, 1, 2)
-		nodes.AwaitReady(t, p.nodes[:]...)
+		for i := range p.configs {
+			p.start(t, i)
+		}
+		nodes.AwaitReady(t, p.nodes...)
 		retried(t, c.brands(c.admin("sre")).SetBrand, &setBrand{Operator: "lumen", Create: true, Seamless: true, Jurisdiction: new("test")})
 		test(c)
 	})

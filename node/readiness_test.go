@@ -103,9 +103,9 @@ func TestReadiness_EdgeWithAnotherCA(t *testing.T) {
 type pods struct {
 	*layout
 	network *simnet.Network
-	nodes   [3]*node.Node
-	ready   [3]http.Handler
-	logs    [3]*nodes.Log
+	nodes   []*node.Node
+	ready   []http.Handler
+	logs    []*nodes.Log
 	games   []games.Game // built in; the default is none
 	binary  string       // if set, the nodes record their digests
 	options func(*node.Options)
@@ -116,6 +116,7 @@ func withPods(t *testing.T, voters int, test func(*testing.T, *pods)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		p := &pods{network: nodes.NewNetwork(t, rand.New(rand.NewPCG(1, 2)))}
+		p.nodes, p.ready, p.logs = make([]*node.Node, 3), make([]http.Handler, 3), make([]*nodes.Log, 3)
 		p.layout = newLayout(t, func(i int, cfg *config.Config) {
 			for j := range cfg.Peers {
 				addr := fmt.Sprintf("%s:%d", p.network.AddHost(cfg.Peers[j].Node), nodes.Port)

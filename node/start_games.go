@@ -96,13 +96,14 @@ func (n *Node) presumedVoters() []string {
 	return voters
 }
 
-// resignRegistry transfers leadership of the registry, if this node has it.
-func (n *Node) resignRegistry(ctx context.Context) error {
+// resignRegistry transfers leadership of the registry, if this node has it. If to is not empty,
+// only those voters may take over.
+func (n *Node) resignRegistry(ctx context.Context, to ...string) error {
 	if n.registryLog == nil {
 		return nil
 	}
 	resigned := make(chan error, 1)
-	n.wg.Go(func() { resigned <- n.registryLog.Resign() })
+	n.wg.Go(func() { resigned <- n.registryLog.ResignTo(to...) })
 	select {
 	case err := <-resigned:
 		return err

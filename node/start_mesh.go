@@ -165,7 +165,7 @@ func (n *Node) startMembership() error {
 	n.gossip = started
 	n.peers = &peers.Client{
 		Node: n.cfg.Node, RPC: n.rpc, Now: n.now, Gossip: n.gossip, MaxVersion: n.hold.MaxVersion, MaxRules: n.hold.MaxRules, MaxTableBytes: n.cfg.Limits.MaxBlobBytes,
-		WrongClock: n.clock.IsWrong,
+		WrongClock: n.clock.IsWrong, LinkedFor: func(node string) time.Duration { return n.health.LinkedFor(node) },
 	}
 	n.replication = &links.Replication{Up: n.peers.Up, Log: n.log}
 	return nil

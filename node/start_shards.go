@@ -45,7 +45,7 @@ func (n *Node) startRoster() error {
 	n.roster = members.NewRoster(members.RosterConfig{
 		Config: &n.cfg, Placement: n.placement, Gossip: n.gossip, Replicas: n.replicas, Registry: n.registry, RegistryLog: n.registryLog, Trusts: n.policy.Trusts, Log: n.log,
 	})
-	n.health = &healthpoll.Service{Roster: n.roster, Mesh: n.rpc, DiskLag: n.store.Lag, Snapshot: n.replication.Snapshot, Interval: n.opts.MeshIdle / 2, Now: n.now}
+	n.health = &healthpoll.Service{Roster: n.roster, Mesh: n.rpc, DiskLag: n.store.Lag, Snapshot: n.replication.Snapshot, RTT: n.mesh.RTT, Interval: n.opts.MeshIdle / 2, Now: n.now}
 	n.relay = &relay.Relay{
 		Mesh: n.rpc, Edge: func() bool { return !n.policy.IsVoter(n.cfg.Node) }, Voters: n.roster.RelayTargets, NewID: n.registry.NewID, Log: n.log,
 	}
@@ -105,11 +105,15 @@ func (n *Node) groupConfig(shard placement.Shard, compare *consensus.CompareConf
 	return consensus.Config{
 		Cluster: n.cfg.Cluster, RecoveredFrom: n.recovered, Node: n.cfg.Node, HomeOf: n.roster.HomeOf(shard.ID),
 		Timers: peers.Timers(&n.cfg, n.store), Transport: n.raftTransport(shard.ID), QueueSize: n.cfg.Limits.Queue, Cores: n.cores, Load: &n.load,
-		Peers: n.peers, Up: n.peers.Up, Loading: n.releases.Loading, Witness: peers.Witness{Mesh: n.mesh, RPC: n.rpc}, LedgerVersion: n.peers.LedgerVersion,
+		Peers: n.peers, Up: n.peers.Up, Loading: n.leadsAsLastResort, Witness: peers.Witness{Mesh: n.mesh, RPC: n.rpc}, LedgerVersion: n.peers.LedgerVersion,
 		Compare: compare, Bootstrap: n.games.Bootstrap, Observer: observer{n.cfg.Node, n.tel.Metrics, n.router, n.roster},
 		Now: n.now, Rand: n.opts.Rand, Logger: n.log, RaftLogger: telemetry.HCLog(n.log.With("shard", shard.ID), "raft"),
 	}
 }
+
+// leadsAsLastResort reports whether some players would have to wait if this node led. Its replicas
+// say so when they are asked to take over, which voters of earlier releases also respect.
+func (n *Node) leadsAsLastResort() bool { return n.releases.Loading() || n.health.HasDeadLink() }
 
 // newLeaderService returns the service that handles a shard's calls while this node leads it.
 func (n *Node) newLeaderService(r *replica.Replica, keyFiles leader.KeyFiles) (service *leader.Service) {
@@ -180,7 +184,7 @@ func (n *Node) startEligibility() error {
 	if !n.cfg.HasRole(config.RoleVoter) && n.registryLog == nil {
 		return nil
 	}
-	e := &members.Eligibility{Node: n.cfg.Node, Log: n.log}
+	e := &members.Eligibility{Node: n.cfg.Node, BetterConnected: n.betterConnected, Log: n.log}
 	otherVoters := func() []string {
 		e.SetGroups(n.candidacies())
 		return e.OtherVoters()
@@ -191,12 +195,16 @@ func (n *Node) startEligibility() error {
 	return nil
 }
 
+func (n *Node) betterConnected(group uint32, voters []string) []string {
+	return n.peers.TransferTargets(n.health.BetterConnected(group, voters))
+}
+
 func (n *Node) candidacies() (all []*members.Candidacy) {
 	for _, r := range n.replicas.All() {
-		all = append(all, &members.Candidacy{Group: r.Shard, Members: r.Group.Members(), Voters: r.Group.Voters, Resign: r.Group.GiveAway})
+		all = append(all, &members.Candidacy{Group: r.Shard, Members: r.Group.Members(), Voters: r.Group.Voters, Leads: r.Group.Leads, Resign: r.Group.GiveTo})
 	}
 	if g := n.registryLog; g != nil {
-		all = append(all, &members.Candidacy{Group: replica.RegistryGroup, Members: g.Members(), Voters: g.Voters, Resign: n.resignRegistry})
+		all = append(all, &members.Candidacy{Group: replica.RegistryGroup, Members: g.Members(), Voters: g.Voters, Leads: g.Leads, Resign: n.resignRegistry})
 	}
 	return all
 }

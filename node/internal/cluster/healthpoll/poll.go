@@ -11,8 +11,10 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/internal/cluster/members"
 	"github.com/edgereel/edgereel/node/internal/mesh/meshcall"
+	"github.com/edgereel/edgereel/node/membership"
 )
 
 // Method is the mesh call that returns a node's report as JSON.
@@ -25,6 +27,8 @@ const (
 	dueIntervals = 3
 	// validIntervals is how long the result of a poll counts.
 	validIntervals = 3 * callIntervals
+	// handoverIntervals is how long a replica stays ready while its leader is behind a dead link.
+	handoverIntervals = 15
 )
 
 // Service polls the other voters and judges them. It is safe for concurrent use.
@@ -35,6 +39,8 @@ type Service struct {
 	DiskLag func() (oldest, p99 time.Duration)
 	// Snapshot describes the snapshot that this node is sending to another. Its size is 0 if there is none.
 	Snapshot func(group uint32, node string) (sizeBytes, remainingBytes uint64)
+	// RTT returns false if this node has no open connection to another.
+	RTT      func(node string) (time.Duration, bool)
 	Interval time.Duration
 	Now      func() time.Time
 
@@ -48,6 +54,9 @@ type poll struct {
 	own   []sample
 	peers map[string]peer
 	lags  map[replicaID]lagHistory
+	links linkState
+	// readyAt is when each of this node's replicas was last healthy.
+	readyAt map[uint32]time.Time
 }
 
 // peer is what is known about another voter.
@@ -94,7 +103,7 @@ func (s *Service) poll(ctx context.Context, before *poll) *poll {
 	p := &poll{began: time.Now(), own: append(slices.Clone(kept), s.sample()), peers: map[string]peer{}}
 	ctx, cancel := context.WithTimeout(ctx, callIntervals*s.Interval)
 	defer cancel()
-	names := slices.DeleteFunc(s.Roster.RaftVoters(), func(name string) bool { return name == s.Roster.Config.Node })
+	names := s.otherVoters(before)
 	results := make([]peer, len(names))
 	var calls sync.WaitGroup
 	for i, name := range names {
@@ -109,8 +118,25 @@ func (s *Service) poll(ctx context.Context, before *poll) *poll {
 	for i, name := range names {
 		p.peers[name] = results[i]
 	}
-	p.lags = s.trackLags(before, p)
+	p.lags, p.links, p.readyAt = s.trackLags(before, p), s.trackLinks(before.links, p), s.trackReadiness(before, p)
+	s.logLinks(before.links, p.links)
 	return p
+}
+
+// otherVoters returns the nodes to poll. They include the running voters that share no group with
+// this node, because those also forward calls to it.
+func (s *Service) otherVoters(before *poll) []string {
+	names := s.Roster.RaftVoters()
+	if len(names) == 0 {
+		return nil
+	}
+	for _, m := range members.TrustedMembers(s.Roster.Gossip, s.Roster.Trusts) {
+		runs := m.State == membership.StateAlive || before.othersReach(m.Node)
+		if runs && slices.Contains(m.Roles, string(config.RoleVoter)) && !slices.Contains(names, m.Node) {
+			names = append(names, m.Node)
+		}
+	}
+	return slices.DeleteFunc(names, func(name string) bool { return name == s.Roster.Config.Node })
 }
 
 func (s *Service) ask(ctx context.Context, name string) (p peer, err error) {

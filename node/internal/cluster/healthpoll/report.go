@@ -24,6 +24,10 @@ type report struct {
 	Reached  []string `json:"reached"`
 	Draining bool     `json:"draining,omitempty"`
 	NowMS    int64    `json:"now_ms"`
+	// DeadLinks lists the voters that only others reach. LinkedMS is how long it has been empty, but
+	// at least 1. Releases up to v0.6.0 send neither.
+	DeadLinks []string `json:"dead_links,omitempty"`
+	LinkedMS  int64    `json:"linked_ms,omitempty"`
 }
 
 // state is the state of a local replica at one moment.
@@ -33,6 +37,11 @@ type state struct {
 	commitIndex uint64
 }
 
+// hasOwnFault is false for a stall, which may be the network's fault.
+func (st state) hasOwnFault() bool {
+	return st.Trouble != "" && !strings.HasPrefix(st.Trouble, health.Stalled)
+}
+
 type sample map[uint32]state
 
 // Serve handles Method.
@@ -40,7 +49,10 @@ func (s *Service) Serve() ([]byte, error) { return json.Marshal(s.report(s.lastP
 
 func (s *Service) report(p *poll, now sample) report {
 	self, _ := s.Roster.Gossip.Member(s.Roster.Config.Node)
-	r := report{Replicas: map[uint32]health.Replica{}, Draining: self.Draining, NowMS: s.Now().UnixMilli()}
+	r := report{Replicas: map[uint32]health.Replica{}, Draining: self.Draining, NowMS: s.Now().UnixMilli(), DeadLinks: p.links.dead, LinkedMS: 1}
+	if len(r.DeadLinks) == 0 && !p.links.linkedAt.IsZero() {
+		r.LinkedMS = max(time.Since(p.links.linkedAt).Milliseconds(), 1)
+	}
 	for group, st := range now {
 		st.DueIndex = p.own[0][group].commitIndex
 		st.Leader = cmp.Or(st.Leader, p.own[len(p.own)-1][group].Leader) // a leadership transfer is no fault
@@ -75,7 +87,7 @@ func (s *Service) state(group uint32) (st state) {
 			st.Trouble = cmp.Or(st.Trouble, notInitialized)
 		}
 	}
-	if pending, _ := s.DiskLag(); pending > maxPendingWrite && (st.Trouble == "" || strings.HasPrefix(st.Trouble, health.Stalled)) {
+	if pending, _ := s.DiskLag(); pending > maxPendingWrite && !st.hasOwnFault() {
 		st.Trouble = fmt.Sprintf("a write has waited more than %s for the disk", maxPendingWrite)
 	}
 	return st

@@ -54,12 +54,41 @@ func (p peer) problem(group uint32, dueIndex uint64) string {
 }
 
 // Ready returns nil if this node's replica of a shard is healthy by its leader's last report. An
-// old report counts, because a busy leader must not take its followers out of service.
+// old report counts, because a busy leader must not take its followers out of service. Nor must a dead
+// link, so a replica that was healthy gets time to receive a new leader and to catch up with it.
 func (s *Service) Ready(shard uint32) error {
-	st := s.state(shard)
+	p, st := s.lastPoll(), s.state(shard)
+	awaitsHandover := (st.Leader == "" || len(p.links.misses) > 0) && p.othersHaveLeader(shard)
+	if awaitsHandover && !st.hasOwnFault() && time.Since(p.readyAt[shard]) < handoverIntervals*s.Interval {
+		return nil
+	}
+	return s.checkReplica(p, shard, st)
+}
+
+// othersHaveLeader reports whether a voter that responded to this poll knows a leader of a shard.
+func (p *poll) othersHaveLeader(shard uint32) bool {
+	for _, other := range p.peers {
+		if other.responded && other.Replicas[shard].Leader != "" {
+			return true
+		}
+	}
+	return false
+}
+
+func (s *Service) trackReadiness(before, p *poll) map[uint32]time.Time {
+	readyAt := map[uint32]time.Time{}
+	for shard, st := range p.own[len(p.own)-1] {
+		if readyAt[shard] = before.readyAt[shard]; s.checkReplica(p, shard, st) == nil {
+			readyAt[shard] = p.began
+		}
+	}
+	return readyAt
+}
+
+func (s *Service) checkReplica(p *poll, shard uint32, st state) error {
 	dueIndex, known := uint64(0), true
 	if st.Leader != s.Roster.Config.Node {
-		dueIndex, known = s.lastPoll().dueIndex(shard, st.Leader)
+		dueIndex, known = p.dueIndex(shard, st.Leader)
 	}
 	if problem := st.Problem(dueIndex); problem != "" {
 		return errors.New(problem)

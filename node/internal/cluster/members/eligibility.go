@@ -17,11 +17,16 @@ import (
 // Requiring a majority ensures that the other voters can elect a leader without this
 // node.
 //
+// A node at one end of a dead link also hands over, but only to a better connected voter. It stays
+// eligible, because that voter may fail.
+//
 // Only the reachability monitor's goroutine uses an Eligibility.
 type Eligibility struct {
 	Node   string
 	Groups []*Candidacy
-	Log    *slog.Logger
+	// BetterConnected returns the voters that should lead a group because this node has a dead link.
+	BetterConnected func(group uint32, voters []string) []string
+	Log             *slog.Logger
 	// blocked are the voters that could not reach this node at the last update.
 	blocked []string
 }
@@ -32,9 +37,11 @@ type Candidacy struct {
 	Group   uint32
 	Members *consensus.Members
 	Voters  func() []string
-	// Resign transfers leadership, and does nothing on a follower.
-	Resign func(context.Context) error
-	// retryAt is the earliest time to retry a failed leadership transfer. Attempts are
+	Leads   func() bool
+	// Resign transfers leadership to one of the given voters, or to any if there are none. It does
+	// nothing on a follower.
+	Resign func(ctx context.Context, to ...string) error
+	// retryAt is the earliest time for another leadership transfer. Attempts are
 	// spaced out because client requests wait during a transfer.
 	retryAt time.Time
 }
@@ -76,16 +83,23 @@ func (e *Eligibility) Update(ctx context.Context, blocked []string) {
 	for _, g := range e.Groups {
 		eligible := len(blocked) == 0 || !isMajority(blocked, g.Voters())
 		g.Members.SetEligible(eligible)
-		if !eligible && !time.Now().Before(g.retryAt) {
+		switch {
+		case time.Now().Before(g.retryAt):
+		case !eligible:
 			transfers.Go(func() { e.transfer(ctx, g) })
+		case g.Leads():
+			if better := e.BetterConnected(g.Group, g.Voters()); len(better) > 0 {
+				g.retryAt = time.Now().Add(peers.TransferRetryInterval) // they may decline without an error
+				transfers.Go(func() { e.transfer(ctx, g, better...) })
+			}
 		}
 	}
 }
 
-func (e *Eligibility) transfer(ctx context.Context, g *Candidacy) {
+func (e *Eligibility) transfer(ctx context.Context, g *Candidacy, to ...string) {
 	ctx, cancel := context.WithTimeout(ctx, peers.TransferTimeout)
 	defer cancel()
-	if err := g.Resign(ctx); err != nil {
+	if err := g.Resign(ctx, to...); err != nil {
 		g.retryAt = time.Now().Add(peers.TransferRetryInterval)
 		e.Log.Warn("this node is unreachable but still leads: the transfer will be retried", "group", g.Group, "error", err)
 	}

@@ -38,6 +38,8 @@ type Client struct {
 	MaxTableBytes int64
 	// WrongClock reports whether a voter's clock would keep it from leading. It may be nil.
 	WrongClock func(node string) bool
+	// LinkedFor returns how long a voter has had no dead link.
+	LinkedFor func(node string) time.Duration
 }
 
 var _ consensus.Peers = (*Client)(nil)
@@ -118,14 +120,14 @@ func (p *Client) RegistryRules(ctx context.Context, node string) (uint32, error)
 	return reply.GetRegistryRules(), err
 }
 
-// Healthy returns how long a node has been continuously alive. It returns 0 if the
+// Healthy returns how long a node has been alive and without a dead link. It returns 0 if the
 // node should not lead because it is down, draining or low on disk space, or has a wrong clock.
 func (p *Client) Healthy(node string) time.Duration {
 	m, ok := p.Gossip.Member(node)
 	if !ok || m.Short || !p.Up(node) || p.WrongClock != nil && p.WrongClock(node) {
 		return 0
 	}
-	return p.Now().Sub(m.Since)
+	return min(p.Now().Sub(m.Since), p.LinkedFor(node))
 }
 
 // Up reports whether a node is alive and not draining. Such a node counts toward a
