@@ -75,6 +75,9 @@ func (c *cluster) knownCause(node string) string {
 			causes = append(causes, "its disk is slow, so look for other processes that write to it")
 		}
 	}
+	if from := c.deadLinksTo(node); len(from) > 0 {
+		causes = append(causes, strings.Join(from, ", ")+" cannot call it, although other voters can, so check the route and the firewalls between them")
+	}
 	if loss := c.lossAt(node); loss != "" {
 		causes = append(causes, "its links lose packets ("+loss+"), so "+checkLinks)
 	}

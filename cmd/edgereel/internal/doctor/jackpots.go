@@ -47,7 +47,7 @@ func (c *cluster) waitingWinners(n Node) {
 	for _, m := range n.Metrics.after["edgereel_jackpot_claim_wait_seconds"].GetMetric() {
 		if wait := time.Duration(m.GetGauge().GetValue()) * time.Second; wait >= longClaimWait {
 			c.fail("jackpots", fmt.Sprintf("a winner in shard %s has waited %s for the prize", labelOf(m, "shard"), wait),
-				"make sure that "+n.Name+" can reach a quorum of the registry; the prize is then paid, so do not pay it by hand")
+				"make sure that the registry has a leader, and that "+n.Name+" can call that node; the prize is then paid, so do not pay it by hand")
 		}
 	}
 }
