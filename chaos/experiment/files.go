@@ -60,6 +60,8 @@ type Timeline struct {
 	Clients *load.Clients `json:"clients,omitempty"`
 	// Pots has the jackpots that players saw.
 	Pots []prizes.Display `json:"pots,omitempty"`
+	// Launches has an entry for each node if the scenario has load.launches.
+	Launches []Launches `json:"launches,omitempty"`
 	// Lag has a sample for each second of the load. Runs of v0.5.0 and older have none.
 	Lag []LagSample `json:"lag,omitempty"`
 }

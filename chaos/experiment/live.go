@@ -121,6 +121,9 @@ func connectExisting(ctx context.Context, cfg Config, e Existing) (*run, *existi
 	if cfg.Scenario.Load.Jackpots {
 		return nil, nil, fmt.Errorf("%s: load.jackpots cannot be used on an existing cluster; use `edgereel-chaos run`", cfg.Scenario.Name)
 	}
+	if cfg.Scenario.Load.Launches {
+		return nil, nil, fmt.Errorf("%s: load.launches cannot be used on an existing cluster; use `edgereel-chaos run`", cfg.Scenario.Name)
+	}
 	if err := e.admit(cfg.Scenario); err != nil {
 		return nil, nil, err
 	}

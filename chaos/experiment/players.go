@@ -82,6 +82,9 @@ func (r *run) openBrand(ctx context.Context, group uint64, keeper *casino) ([]lo
 	if err == nil && s.Load.Jackpots {
 		err = r.offerJackpots(ctx, seats, keeper != nil)
 	}
+	if err == nil && s.Load.Launches && keeper == nil {
+		r.startLaunches(ctx, seats)
+	}
 	return seats, err
 }
 

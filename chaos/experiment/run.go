@@ -98,7 +98,7 @@ type run struct {
 	planID string
 	// down has the nodes that were not running when the load ended.
 	down map[string]string
-	// potWatchers has the goroutines that read the jackpots.
+	// potWatchers has the goroutines that read the jackpots or launch games.
 	potWatchers sync.WaitGroup
 
 	mu       sync.Mutex

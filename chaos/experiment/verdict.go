@@ -283,7 +283,7 @@ func (r *Result) conclude(e *evidence) {
 			}
 		}
 	}
-	for _, d := range slices.Concat(e.doubts(), r.Seamless.doubts(e.scenario), jackpotDoubts(e.scenario, r.Jackpots)) {
+	for _, d := range slices.Concat(e.doubts(), r.Seamless.doubts(e.scenario), jackpotDoubts(e.scenario, r.Jackpots), launchDoubts(e.scenario, e.timeline.Launches)) {
 		worse(d.verdict, "%s", d.text)
 	}
 	if r.AckedPercent < leastAcknowledged {

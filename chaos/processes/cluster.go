@@ -54,6 +54,8 @@ type Config struct {
 	Collector string
 	// SeamlessWallets sets seamless_wallets in node.yaml.
 	SeamlessWallets []config.SeamlessWallet
+	// GamesURL sets browser.games_url in node.yaml.
+	GamesURL string
 	// Traffic sets traffic in node.yaml.
 	Traffic config.Traffic
 	// Rand is the source of randomness for the link proxy.

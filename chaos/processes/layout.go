@@ -69,6 +69,7 @@ func (c *Cluster) files() error {
 		Operators: []config.Operator{{ID: operatorName, Jurisdiction: "test"}},
 		Raft:      c.cfg.Raft,
 		Traffic:   c.cfg.Traffic,
+		Browser:   config.Browser{GamesURL: c.cfg.GamesURL},
 		Limits:    config.Limits{RTPMargin: c.cfg.RTPMargin},
 		Faults:    config.Faults{Enabled: c.cfg.Faults},
 

@@ -72,6 +72,9 @@ type Load struct {
 	// Jackpots gives the players' brand a pool that is won often, and checks its pots and prizes.
 	// If the players are seamless, as many play at a transfer brand with its own pool.
 	Jackpots bool `yaml:"jackpots"`
+	// Launches keeps launching the transfer brand's game through each node, with a client that knows
+	// only that node. The run fails if a launch waits for longer than slo.rto_max, even at a node that is down.
+	Launches bool `yaml:"launches"`
 	// OwnClients gives each player their own client and socket, and varies each pause from 50 % to
 	// 150 % of think. A player's recovery time is then their longest call during the fault or the
 	// 25 s after its start. The run fails if a player gives up or plays no step in that time.

@@ -2,6 +2,9 @@ package scenario
 
 // seamless checks that the faults fit the kind of the players' wallets.
 func (c *checker) seamless() {
+	if l := c.Load; l.Launches && l.Seamless && !l.Jackpots {
+		c.bad(0, "load.launches needs players at the transfer brand; remove load.seamless, or add load.jackpots")
+	}
 	for _, step := range c.Method {
 		switch step.Fault {
 		case "unreliable_wallet":
