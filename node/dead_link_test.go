@@ -48,6 +48,7 @@ func TestDeadLink_EveryVoterServes(t *testing.T) {
 				}
 				c.Logf("the winner waited %s", handoverBound-time.Until(bound))
 				<-time.After(time.Until(bound))
+				c.wantNoLeaderAt(link.a, link.b)
 				c.keepsLeaders(func() { c.visitAll(0, 1, 2) })
 				c.heal(link.a, link.b)
 				c.awaitHome()
@@ -65,6 +66,7 @@ func TestDeadLink_BetweenVotersOfDifferentShards(t *testing.T) {
 		defer c.watchReadiness()()
 		c.cut(euWest1, usEast2)
 		<-time.After(handoverBound)
+		c.wantNoLeaderAt(euWest1, usEast2)
 		c.keepsLeaders(func() { c.visitAll(euWest1, usEast2, edge) })
 		c.heal(euWest1, usEast2)
 		c.awaitHome()
@@ -75,7 +77,7 @@ func TestDeadLink_FlappingMovesLeadersOnce(t *testing.T) {
 	tier.CI(t)
 	withLinks(t, threeRegions, func(c linkCluster) {
 		flap := func() {
-			for range 2 {
+			for range 3 {
 				c.cut(0, 2)
 				<-time.After(5 * time.Second)
 				c.heal(0, 2)
@@ -234,6 +236,15 @@ func (c linkCluster) awaitHome() {
 	poll.Schedule{Limit: 30 * time.Second, Interval: time.Second}.Until(c.T, "leaders at home", func() bool {
 		return !slices.ContainsFunc(c.configs[2].Shards, func(s config.Shard) bool { return !strings.HasPrefix(c.nodes[2].Group(s.ID).Leader(), s.Home) })
 	})
+}
+
+func (c linkCluster) wantNoLeaderAt(ends ...int) {
+	c.Helper()
+	for _, i := range ends {
+		if n := c.nodes[i]; n.Registry().Leads() || slices.ContainsFunc(n.Shards(), func(id uint32) bool { return n.Group(id).Leads() }) {
+			c.Errorf("%s still leads a shard or the registry", c.name(i))
+		}
+	}
 }
 
 // keepsLeaders repeats an action for longer than leadership needs to go home, and

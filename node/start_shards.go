@@ -196,6 +196,9 @@ func (n *Node) startEligibility() error {
 }
 
 func (n *Node) betterConnected(group uint32, voters []string) []string {
+	if group == replica.RegistryGroup {
+		group = 0 // its number in health reports
+	}
 	return n.peers.TransferTargets(n.health.BetterConnected(group, voters))
 }
 

@@ -12,18 +12,20 @@ import (
 // respond, although another voter reaches it.
 
 const (
-	// A link is dead after minMisses that span confirmIntervals. That is longer than the other
-	// voters need to notice that a voter has died.
-	minMisses        = 3
+	// A miss is confirmed after confirmIntervals, by when the other voters would have noticed that the
+	// voter has died. A link is dead if the first miss of its present outage is confirmed.
 	confirmIntervals = callIntervals + 2
-	// missIntervals is how long a miss counts, so that those of a flapping link add up.
-	missIntervals = 30
+	// A flapping link is dead as soon as it fails after flappingMisses confirmed misses within missIntervals.
+	flappingMisses = 3
+	missIntervals  = 30
 )
 
 // linkState is what the polls so far show about this node's own links.
 type linkState struct {
 	// misses holds the start of each recent poll that missed a voter.
 	misses map[string][]time.Time
+	// outages holds the first miss since a voter last responded.
+	outages map[string]time.Time
 	// dead lists the far ends of the dead links. linkedAt is when there last was one, or else when
 	// this node started, because it may have had one before.
 	dead     []string
@@ -31,17 +33,19 @@ type linkState struct {
 }
 
 func (s *Service) trackLinks(before linkState, p *poll) linkState {
-	links := linkState{misses: map[string][]time.Time{}, linkedAt: cmp.Or(before.linkedAt, p.began)}
+	links := linkState{misses: map[string][]time.Time{}, outages: map[string]time.Time{}, linkedAt: cmp.Or(before.linkedAt, p.began)}
+	confirmed := func(miss time.Time) bool { return p.began.Sub(miss).Round(s.Interval) >= confirmIntervals*s.Interval }
 	for _, name := range slices.Sorted(maps.Keys(p.peers)) {
 		if !p.othersReach(name) {
 			continue
 		}
 		misses := slices.DeleteFunc(slices.Clone(before.misses[name]), func(at time.Time) bool { return p.began.Sub(at) > missIntervals*s.Interval })
 		if other := p.peers[name]; !other.responded && !other.older {
-			misses = append(misses, p.began)
+			misses, links.outages[name] = append(misses, p.began), cmp.Or(before.outages[name], p.began)
+			flaps := len(misses) >= flappingMisses && confirmed(misses[flappingMisses-1])
 			// A congested link also loses polls, and a new leader would only restart its transfers.
 			_, connected := s.RTT(name)
-			if !connected && len(misses) >= minMisses && p.began.Sub(misses[0]).Round(s.Interval) >= confirmIntervals*s.Interval {
+			if !connected && (flaps || confirmed(links.outages[name])) {
 				links.dead, links.linkedAt = append(links.dead, name), time.Now()
 			}
 		}

@@ -11,7 +11,8 @@ func TestTrackLinks(t *testing.T) {
 	for polls, wantDead := range map[string]bool{
 		"xxxxx":                                true,
 		"ccxxx":                                true,
-		"xx...x":                               true,
+		"xx...xxx":                             false,
+		"xx.x...x":                             true,
 		"xxxx":                                 false,
 		"x....x":                               false,
 		"xxxxx.":                               false,
