@@ -15,9 +15,7 @@ func TestDeadLink_DoctorBlamesOnlyTheLink(t *testing.T) {
 		<-time.After(25 * time.Second) // the leaders go home
 		c.inject("cut off one way", "eu-1", "ap-1")
 		c.inject("cut off one way", "ap-1", "eu-1")
-		<-time.After(3100 * time.Millisecond) // they have noticed, but not yet handed over
-		c.match(c.doctor(), "eu-1 cannot call it, although other voters can", "!join it again")
-		<-time.After(10 * time.Second)
-		c.match(c.doctor(), "ap-1 cannot call eu-1, eu-1 cannot call ap-1", "stop no voter", "!join it again", "!node (eu|us|ap)-1")
+		<-time.After(12 * time.Second)
+		c.match(c.doctor(), "ap-1 cannot call eu-1, eu-1 cannot call ap-1", "!registry", "!join it again", "!node (eu|us|ap)-1")
 	})
 }

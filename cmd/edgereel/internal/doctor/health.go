@@ -48,7 +48,7 @@ func (c *cluster) voterLinks() {
 		}
 	}
 	if len(broken) > 0 {
-		c.fail("network", strings.Join(slices.Sorted(maps.Keys(broken)), ", "), "stop no voter until the link works; check the route, and allow UDP between them in both directions; `edgereel node check` tests this from a host")
+		c.fail("network", strings.Join(slices.Sorted(maps.Keys(broken)), ", "), "check the route, and allow UDP between them in both directions; `edgereel node check` tests this from a host")
 	}
 }
 
