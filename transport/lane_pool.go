@@ -10,6 +10,8 @@ import (
 const (
 	// poolLanes fill 50 Mbit/s at a round trip of 300 ms and 0.1% loss.
 	poolLanes = 32
+	// fewLanes is the size up to which a pool doubts that the delay is its own queue.
+	fewLanes = poolLanes / 4
 	// rttPerLane limits the lanes of a short link, which needs fewer.
 	rttPerLane = 5 * time.Millisecond
 	// A link is full if packets queue for fullDelay. One that drops packets instead of queueing
@@ -25,8 +27,8 @@ const (
 // lane to itself while it writes one piece. The pool uses more lanes while senders wait and the
 // link has room, and fewer when the link is full, down to one. It thus leaves room for play.
 type lanePool struct {
-	// stats returns false if the lane is not connected.
-	stats func(lane int) (ConnStats, bool)
+	// conn returns nil if the lane is not connected.
+	conn func(lane int) *Conn
 
 	mu        sync.Mutex
 	busy      [poolLanes]bool
@@ -37,6 +39,9 @@ type lanePool struct {
 	counted    [poolLanes]ConnStats
 	sent, lost uint64
 	dropping   bool
+	base       baseline
+	// paused is set while senders wait for a measurement of the baseline.
+	paused bool
 }
 
 type laneRequest struct {
@@ -52,7 +57,7 @@ func (p *lanePool) acquire(ctx context.Context, urgent bool) (int, error) {
 	if !p.adjusting {
 		p.adjusting = true
 		if _, connected := p.stats(0); !connected {
-			p.extra, p.dropping = 0, false // the link may have changed since the last transfer
+			p.extra, p.dropping, p.base = 0, false, baseline{} // the link may have changed since the last transfer
 		}
 		time.AfterFunc(minAdjustEvery, p.adjust)
 	}
@@ -76,11 +81,14 @@ func (p *lanePool) release(lane int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.busy[lane] = false
+	if p.paused && !slices.Contains(p.busy[:], true) {
+		go p.rebase()
+	}
 	p.grant()
 }
 
 func (p *lanePool) grant() {
-	for lane := 0; lane <= p.extra && len(p.waiting) > 0; lane++ {
+	for lane := 0; !p.paused && lane <= p.extra && len(p.waiting) > 0; lane++ {
 		if !p.busy[lane] {
 			p.busy[lane] = true
 			next := max(slices.IndexFunc(p.waiting, func(r laneRequest) bool { return r.urgent }), 0)
@@ -98,14 +106,44 @@ func (p *lanePool) adjust() {
 		return
 	}
 	shortest, current, settled := p.measure()
+	base := p.base.observe(shortest, current)
+	if len(p.waiting) > 0 && p.base.due(p.extra < fewLanes && current-base >= fullDelay/2) {
+		p.paused = true // the last sender to finish starts rebase
+		return
+	}
 	switch {
-	case p.dropping || current-shortest > fullDelay:
+	case p.dropping || current-base > fullDelay:
 		p.extra = p.extra * 7 / 8
-	case settled && len(p.waiting) > 0 && current-shortest < fullDelay/2:
-		p.extra = min(p.extra+1+p.extra/4, int(shortest/rttPerLane), poolLanes-1)
+	case settled && len(p.waiting) > 0 && current-base < fullDelay/2:
+		p.extra = min(p.extra+1+p.extra/4, int(base/rttPerLane), poolLanes-1)
 		p.grant()
 	}
 	time.AfterFunc(max(current, minAdjustEvery), p.adjust)
+}
+
+// rebase measures the baseline of a paused pool, and resumes it.
+func (p *lanePool) rebase() {
+	var rtt, jitter time.Duration
+	if conn := p.conn(0); conn != nil {
+		rtt, jitter = conn.idleRTT()
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	shortest, _, _ := p.measure()
+	p.base.set(shortest, rtt, jitter)
+	p.paused = false
+	p.grant()
+	// The lanes' round trips show the new traffic only after it has been acknowledged.
+	time.AfterFunc(max(2*rtt, minAdjustEvery), p.adjust)
+}
+
+// stats returns false until a lane has measured a round trip.
+func (p *lanePool) stats(lane int) (ConnStats, bool) {
+	conn := p.conn(lane)
+	if conn == nil {
+		return ConnStats{}, false
+	}
+	return conn.Stats(), conn.hasRTT()
 }
 
 // measure returns the link's shortest round trip and the busy lanes' mean one. settled is false

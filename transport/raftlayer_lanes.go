@@ -59,12 +59,8 @@ func (m *Mesh) pool(node string) *lanePool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.pools[node] == nil {
-		m.pools[node] = &lanePool{stats: func(lane int) (ConnStats, bool) {
-			conn := m.cache.live(connKey{peer: node, alpn: ALPNRaft, lane: 1 + groupLanes + lane})
-			if conn == nil {
-				return ConnStats{}, false
-			}
-			return conn.Stats(), conn.hasRTT()
+		m.pools[node] = &lanePool{conn: func(lane int) *Conn {
+			return m.cache.live(connKey{peer: node, alpn: ALPNRaft, lane: 1 + groupLanes + lane})
 		}}
 	}
 	return m.pools[node]
