@@ -13,8 +13,9 @@ import (
 // Parameters for clock anchors. An anchor is a committed set of the voters' clock
 // readings, which bounds the timestamps of later entries.
 const (
-	anchorEvery   = time.Minute
-	clocksTimeout = 400 * time.Millisecond
+	anchorEvery = time.Minute
+	// minClocksTimeout is the shortest wait for the readings, which otherwise follows the round trip.
+	minClocksTimeout = 400 * time.Millisecond
 	// clockSlack is how far the first majority's clocks may differ from the leader's before it
 	// asks the other voters too.
 	clockSlack = 2 * time.Second
@@ -321,7 +322,7 @@ func (p *proposer) alarmJump(results []wallet.Result) {
 // disagree with this node's clock, it asks all voters. This prevents one peer that
 // responds quickly with the wrong time from deposing a correct leader or setting shard time.
 func (p *proposer) askClocks(ctx context.Context) readings {
-	asked, cancel := context.WithTimeout(ctx, clocksTimeout)
+	asked, cancel := context.WithTimeout(ctx, max(minClocksTimeout, p.group.heartbeat()))
 	defer cancel()
 	voters := p.group.Voters()
 	ms, err := p.cfg.Peers.Clocks(asked, voters)
@@ -339,7 +340,8 @@ func (p *proposer) askClocks(ctx context.Context) readings {
 
 // askEach reads this node's clock and those of all peers that answer.
 func (p *proposer) askEach(ctx context.Context) []int64 {
-	ctx, cancel := context.WithTimeout(ctx, clocksTimeout)
+	// A voter that is down uses up this time, and the other readings age meanwhile.
+	ctx, cancel := context.WithTimeout(ctx, min(max(minClocksTimeout, p.group.heartbeat()/2), clockSlack))
 	defer cancel()
 	voters := p.group.Voters()
 	pairs := make(chan []int64, len(voters))

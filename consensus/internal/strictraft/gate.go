@@ -7,7 +7,7 @@ import (
 )
 
 // gatePatience is how long a replica waits for those whose groups have no quorum. It covers
-// two rounds of polling.
+// two rounds of polling, and grows with them on a long route.
 const gatePatience = 2 * time.Second
 
 // Gate makes one decision for all replicas in a data directory (PROTOCOL 22). An outdated
@@ -53,7 +53,7 @@ func (t *Gate) pass(ctx context.Context, g *Guard) bool {
 	for sealed := t.sealed; ; {
 		select {
 		case <-sealed:
-			sealed, patience = nil, time.After(gatePatience)
+			sealed, patience = nil, time.After(gatePatience+2*(g.askTimeout()-minAskTimeout))
 		case <-patience:
 			t.update(func() { clear(t.undecided) })
 		case <-t.opened:

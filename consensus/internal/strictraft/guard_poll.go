@@ -19,13 +19,11 @@ import (
 
 // Timeouts and intervals of the guard.
 const (
-	// askTimeout limits one round of polling. A node that is down delays startup by
-	// this much.
-	askTimeout   = 750 * time.Millisecond
-	firstAsk     = 50 * time.Millisecond
-	longestAsk   = time.Second
-	storeEvery   = time.Second
-	waitingNoted = 10 * time.Second
+	minAskTimeout = 750 * time.Millisecond
+	firstAsk      = 50 * time.Millisecond
+	longestAsk    = time.Second
+	storeEvery    = time.Second
+	waitingNoted  = 10 * time.Second
 )
 
 // run polls the voters until they confirm that this replica has lost no state. After
@@ -209,10 +207,20 @@ func (g *Guard) enough(heard, others int, votes bool) error {
 	return nil
 }
 
+// askTimeout limits one round of polling, so a node that is down delays startup by this much.
+// Half a heartbeat timeout is two round trips (PROTOCOL 21).
+func (g *Guard) askTimeout() time.Duration {
+	r := g.raft.Load()
+	if r == nil {
+		return minAskTimeout
+	}
+	return min(max(r.ReloadableConfig().HeartbeatTimeout/2, minAskTimeout), 2*minAskTimeout)
+}
+
 // askEach sends a Hello to all nodes concurrently. The result is nil for each node
 // that did not respond.
 func (g *Guard) askEach(nodes []string) []*Hello {
-	ctx, cancel := context.WithTimeout(g.ctx, askTimeout)
+	ctx, cancel := context.WithTimeout(g.ctx, g.askTimeout())
 	defer cancel()
 	g.mu.Lock()
 	hello := g.helloLocked()
