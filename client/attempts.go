@@ -16,6 +16,9 @@ import (
 // gives up, because sending a request to a slow node again would only repeat its work.
 const attemptLifetime = 6 * time.Second
 
+// chainedLifetime replaces it for an operation that is chained. It equals the default budget.
+const chainedLifetime = 15 * time.Second
+
 // maxBroken is the number of incomplete responses after which a read's budget is no longer
 // extended. Otherwise responses that always break off would be requested forever.
 const maxBroken = 3
@@ -124,6 +127,8 @@ func (r *retrier) start(ctx context.Context) {
 	f, lifetime := &flight{at: r.at}, attemptLifetime
 	if r.op.timeout > 0 {
 		lifetime = r.op.timeout
+	} else if r.op.chained {
+		lifetime = chainedLifetime
 	}
 	r.timer.Stop()
 	if r.canHedge(r.op) {

@@ -105,6 +105,9 @@ type operation struct {
 	yields bool
 	// pinned disables failover to other nodes. once disables retries.
 	pinned, once bool
+	// chained marks a call that commits in several shards in turn, which can take a dozen round
+	// trips between regions. Its attempts stay open longer, but are hedged as usual.
+	chained bool
 	// timeout overrides the per-attempt timeout for calls that are inherently slow.
 	timeout time.Duration
 }

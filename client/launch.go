@@ -9,7 +9,7 @@ import (
 // Launch returns the URL of a game for one player. The URL works once, within 60 seconds.
 // A seamless operator sets CasinoToken.
 func (o *Operator) Launch(ctx context.Context, request *edgereelv1.LaunchRequest) (*edgereelv1.LaunchResponse, error) {
-	return invoke(ctx, &o.handle, operation{kind: "launch"}, (*node).Launch, request)
+	return invoke(ctx, &o.handle, operation{kind: "launch", chained: true}, (*node).Launch, request)
 }
 
 // Redeem exchanges the code in a launch URL for a player's token. key is a random, secret

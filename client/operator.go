@@ -18,7 +18,7 @@ func (c *Client) Operator(token string) *Operator {
 
 // OpenWallet creates a wallet. It is idempotent per player and currency.
 func (o *Operator) OpenWallet(ctx context.Context, request *edgereelv1.OpenWalletRequest) (*edgereelv1.OpenWalletResponse, error) {
-	return invoke(ctx, &o.handle, operation{kind: "open_wallet"}, (*node).OpenWallet, request)
+	return invoke(ctx, &o.handle, operation{kind: "open_wallet", chained: true}, (*node).OpenWallet, request)
 }
 
 // GetWallet reads any wallet of the operator.
