@@ -3,6 +3,7 @@ package registry
 import (
 	"context"
 	"strings"
+	"sync"
 	"time"
 	"unicode"
 
@@ -107,11 +108,23 @@ func (s *Service) rulesVersion(ctx context.Context) int {
 		return active
 	}
 	ctx, cancel := context.WithTimeout(ctx, tryTimeout/3)
+	var calls sync.WaitGroup
+	defer calls.Wait()
 	defer cancel()
+	voters := s.cfg.Members()
+	allowed := make(chan int, len(voters))
+	for _, voter := range voters {
+		calls.Go(func() {
+			rules, err := s.rulesAllowedBy(ctx, voter)
+			if err != nil {
+				rules = active
+			}
+			allowed <- rules
+		})
+	}
 	supported := newestRules
-	for _, voter := range s.cfg.Members() {
-		rules, err := s.rulesAllowedBy(ctx, voter)
-		if supported = min(supported, rules); err != nil || supported <= active {
+	for range voters {
+		if supported = min(supported, <-allowed); supported <= active {
 			return active
 		}
 	}

@@ -44,7 +44,7 @@ const (
 	// catchUp is how long Submit waits for a committed operation to appear in the
 	// local state.
 	catchUp = 3 * time.Second
-	// readTimeout is the timeout of CatchUp.
+	// readTimeout limits each of the two steps of CatchUp.
 	readTimeout = time.Second
 )
 
@@ -223,7 +223,7 @@ func (s *Service) Submit(ctx context.Context, op Op) (Result, error) {
 }
 
 // CatchUp waits until the local state includes every operation that any node
-// acknowledged before the call. It gives up after one second.
+// acknowledged before the call. It waits a second for the leader, and another for the operations.
 func (s *Service) CatchUp(ctx context.Context) {
 	if s.Leads() {
 		return
@@ -232,8 +232,8 @@ func (s *Service) CatchUp(ctx context.Context) {
 	if leader := s.Leader(); leader != "" {
 		ask = []string{leader}
 	}
-	ctx, cancel := context.WithTimeout(ctx, readTimeout)
-	defer cancel()
+	asking, stop := context.WithTimeout(ctx, readTimeout)
+	defer stop()
 	known := make([]uint64, len(ask))
 	var calls sync.WaitGroup
 	for i, node := range ask {
@@ -241,13 +241,15 @@ func (s *Service) CatchUp(ctx context.Context) {
 			// Only the sequence number is needed. Claim to be at sequence MaxUint64
 			// already, so that the other node leaves its state out of the reply.
 			var reply edgereelv1.RegistryStateReply
-			if err := meshcall.Ask(ctx, s.cfg.Mesh, node, MethodState, &edgereelv1.RegistryStateRequest{Version: messageVersion, RegistrySeq: math.MaxUint64}, &reply); err != nil {
+			if err := meshcall.Ask(asking, s.cfg.Mesh, node, MethodState, &edgereelv1.RegistryStateRequest{Version: messageVersion, RegistrySeq: math.MaxUint64}, &reply); err != nil {
 				s.cfg.Logger.Debug("a registry read may be stale", "asked", node, "error", err)
 			}
 			known[i] = reply.GetRegistrySeq()
 		})
 	}
 	calls.Wait()
+	ctx, cancel := context.WithTimeout(ctx, readTimeout)
+	defer cancel()
 	s.await(ctx, slices.Max(known))
 }
 

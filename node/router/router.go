@@ -176,7 +176,7 @@ func (r *Router) Call(ctx context.Context, shard Shard, procedure string, call l
 	defer retry.end(ctx)
 	for {
 		node, local, leaderCtx := r.target(shard, hint, &search)
-		err := r.attempt(ctx, node, local, leaderCtx, timeoutOf(procedure, unknown != nil), shard, procedure, call, res)
+		err := r.attempt(ctx, node, local, leaderCtx, r.timeoutOf(shard, procedure, unknown != nil), shard, procedure, call, res)
 		if search.used() {
 			r.heard(shard.ID, node, err, &search)
 		}
@@ -224,11 +224,18 @@ func worst(err, unknown error) error {
 
 // timeoutOf returns how long one attempt may take. A journal search can be slow, and a retry
 // would only restart it. The same holds for the few calls that do wait for other shards.
-func timeoutOf(procedure string, isRetry bool) time.Duration {
+func (r *Router) timeoutOf(shard Shard, procedure string, isRetry bool) time.Duration {
 	if leader.Searches(procedure) || isRetry && leader.FansOut(procedure) {
 		return callTimeout
 	}
-	return attemptTimeout
+	timeout := attemptTimeout
+	if r.cfg.RTT != nil && (isRetry || leader.FansOut(procedure)) {
+		for _, voter := range shard.Voters { // a leader can be near, and yet far from its quorum
+			rtt, _ := r.cfg.RTT(voter)
+			timeout = max(timeout, attemptRoundTrips*rtt)
+		}
+	}
+	return timeout
 }
 
 func (r *Router) attempt(ctx context.Context, node string, local Local, leaderCtx context.Context, timeout time.Duration, shard Shard, procedure string, call leader.Call, res proto.Message) error {

@@ -104,7 +104,7 @@ func (s *Service) Current(ctx context.Context) registry.Pots {
 
 // Confirmed is like [Service.Current], and also reports whether the pots are the leader's.
 func (s *Service) Confirmed(ctx context.Context) (_ registry.Pots, ok bool) {
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	ctx, cancel := context.WithTimeout(ctx, 2*callTimeout) // the call, and the entries that it announces
 	defer cancel()
 	ok = !hasPools(s.cfg.Registry.State()) || s.cfg.Registry.Leads() || s.follow(ctx, false) == nil
 	return s.cfg.Registry.State().Pots(), ok
