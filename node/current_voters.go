@@ -2,6 +2,7 @@ package node
 
 import (
 	"slices"
+	"time"
 
 	"github.com/edgereel/edgereel/node/config"
 )
@@ -19,4 +20,13 @@ func (n *Node) currentVoters() (voters []config.Peer) {
 		voters = append(voters, config.Peer{Node: name, Region: m.Region, Mesh: m.Mesh, Public: m.Public})
 	}
 	return voters
+}
+
+// farthestRTT returns the round trip to the farthest connected voter.
+func (n *Node) farthestRTT() (farthest time.Duration) {
+	for _, voter := range n.currentVoters() {
+		rtt, _ := n.mesh.RTT(voter.Node)
+		farthest = max(farthest, rtt)
+	}
+	return farthest
 }

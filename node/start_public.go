@@ -41,7 +41,7 @@ func (n *Node) startPublic() error {
 		Games: n.games.List, Replica: n.readableReplica, Audit: auditor, ProveRound: auditor.ProveToPlayer, Cluster: n.cluster,
 		RatePerSecond: n.cfg.Limits.RatePerSecond, Burst: n.cfg.Limits.Burst, Now: n.clock.Now, HostNow: n.now, Rand: n.opts.Rand,
 		PinnedGame: n.games.Pinned, Revision: n.games.Revision, Access: n.trust, Policy: n.keys.Policy, ClusterID: n.cfg.Cluster,
-		ExposesDraws: n.exposesDraws, Metrics: n.tel.Metrics, Logger: n.log,
+		ExposesDraws: n.exposesDraws, FarthestRTT: n.farthestRTT, Metrics: n.tel.Metrics, Logger: n.log,
 		Traffic: n.trafficLimits(n.cfg.Traffic), Limited: n.tel.Metrics.Limited, Pots: n.pots,
 	}
 	if n.keys.View().Directory != nil {

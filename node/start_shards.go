@@ -116,7 +116,7 @@ func (n *Node) newLeaderService(r *replica.Replica, keyFiles leader.KeyFiles) (s
 	service = leader.New(leader.Config{
 		Node: n.cfg.Node, Shard: r.Shard, Group: r.Group, Journal: r.Journal, KeyFiles: keyFiles, Modules: n.releases, PreviewDraws: n.opts.PreviewDraws,
 		Seeds: n.keys, Directory: n.keys, Metrics: n.tel.Metrics, Now: n.now, ClusterNow: n.clock.Now, Rand: n.opts.Rand, Logger: n.log,
-		MaxStakeMinor: n.cfg.Limits.MaxStakeMinor, Freeze: r.Group.Freeze, ConfirmClocksAs: r.Group.ConfirmClocksAs,
+		MaxStakeMinor: n.cfg.Limits.MaxStakeMinor, Freeze: r.Group.Freeze, ConfirmClocksAs: r.Group.ConfirmClocksAs, FarthestRTT: n.farthestRTT,
 		Tokens: n.keys, ByToken: n.approvals().ByToken, CasinoWallet: n.casinoWallet, OpenIdentity: n.keys.OpenIdentity,
 		Backlogged: r.Group.Backlogged, MaxWait: func() time.Duration { return time.Duration(n.maxWait.Load()) },
 		Fetch: n.releases.Want, Times: n.times, Suspended: n.alarms.Suspended, ReplacedBy: n.fence.ReplacedBy,

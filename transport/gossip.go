@@ -117,6 +117,14 @@ func (g *Gossip) Heard(node string) time.Time {
 	return g.heard[node]
 }
 
+// RTT returns the round trip to a mesh address, or 0 if it has no open connection that knows it.
+func (g *Gossip) RTT(addr string) time.Duration {
+	if conn := g.cache.live(connKey{peer: addr, alpn: ALPNGossip}); conn != nil && conn.hasRTT() {
+		return conn.RTT()
+	}
+	return 0
+}
+
 func (g *Gossip) noteHeard(node string) time.Time {
 	now := time.Now()
 	g.mu.Lock()

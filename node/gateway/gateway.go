@@ -70,6 +70,8 @@ type Metrics interface {
 type Config struct {
 	Node   string
 	Router Router
+	// FarthestRTT returns the round trip to the farthest connected voter. It may be nil.
+	FarthestRTT func() time.Duration
 	// Relay may be nil on a voter.
 	Relay  Relay
 	Tokens token.Verifier

@@ -17,7 +17,7 @@ import (
 )
 
 // directoryTimeout is how long a read of the player directory waits for a shard's leader, if it
-// can do without it.
+// can do without it. On a long route, it waits for two round trips.
 const directoryTimeout = 500 * time.Millisecond
 
 // freshness says how current a read of the player directory must be.
@@ -40,8 +40,12 @@ func (g *Gateway) callAsOperator(ctx context.Context, shard router.Shard, req, r
 func (g *Gateway) readDirectory(ctx context.Context, shard router.Shard, req *edgereelv1.ReadDirectoryRequest, fresh freshness) (*edgereelv1.ReadDirectoryResponse, error) {
 	res, replica := &edgereelv1.ReadDirectoryResponse{}, g.cfg.Replica(shard.ID)
 	if replica != nil || fresh == anyReplica {
+		timeout := directoryTimeout
+		if g.cfg.FarthestRTT != nil && (replica == nil || fresh == leaderFirst) {
+			timeout = max(timeout, 2*g.cfg.FarthestRTT())
+		}
 		var cancel func()
-		ctx, cancel = context.WithTimeout(ctx, directoryTimeout)
+		ctx, cancel = context.WithTimeout(ctx, timeout)
 		defer cancel()
 	}
 	if replica == nil {

@@ -130,6 +130,8 @@ type Config struct {
 	OwnsDirectory func(slot int) bool
 	// CallWallet sends a call to the leader of the shard of any wallet.
 	CallWallet func(ctx context.Context, id wallet.ID, call Call, res proto.Message) error
+	// FarthestRTT returns the round trip to the farthest connected voter. It may be nil.
+	FarthestRTT func() time.Duration
 	// Admit reports whether there is enough disk space for a request. If there is not, a
 	// retry of a committed operation still gets its stored result, and any other call fails
 	// with CodeDiskFull. If Admit is nil, all requests are admitted.

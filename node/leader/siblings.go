@@ -153,6 +153,9 @@ func (s *Service) askSiblings(ctx context.Context, call *Call, id wallet.ID) (er
 		return errSiblingsNotAsked
 	}
 	timeout := optionalSiblingTimeout
+	if s.cfg.FarthestRTT != nil { // the call and the sibling's commit take a round trip each
+		timeout = min(max(timeout, 3*s.cfg.FarthestRTT()), siblingTimeout)
+	}
 	s.cfg.Group.View(func(sh *wallet.Shard) {
 		if err = call.own(sh, id); sh.NeedsSiblings(id) {
 			timeout = siblingTimeout

@@ -34,8 +34,14 @@ type table struct {
 	unsettled time.Time
 }
 
+// roundTripper is a transport that measures its connections.
+type roundTripper interface {
+	RTT(addr string) time.Duration
+}
+
 type record struct {
 	member  Member
+	addr    string
 	leaving bool
 	// heard is when the member joined, or last responded to a probe from this node.
 	heard time.Time
@@ -69,6 +75,7 @@ func (t *table) note(n *memberlist.Node, kind Kind) {
 		r = &record{member: Member{Node: n.Name, Self: n.Name == t.self}}
 		t.members[n.Name] = r
 	}
+	r.addr = n.Address()
 	if err == nil {
 		told.fill(&r.member)
 		r.leaving = told.Leaving
@@ -176,6 +183,10 @@ func (t *table) list() []Member {
 		m := r.member.clone()
 		if m.State == StateAlive && !m.Self && now.Sub(r.heard) > overdue && t.silent(name) > overdue {
 			m.State = StateSuspect
+		}
+		// memberlist reports no round trip that is longer than its probe timeout.
+		if links, ok := t.transport.(roundTripper); ok && !m.Self && now.Sub(r.heard) > overdue {
+			m.RTT = max(m.RTT, links.RTT(r.addr))
 		}
 		members = append(members, m)
 	}

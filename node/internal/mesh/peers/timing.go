@@ -241,13 +241,13 @@ func (t *Timing) retimeRegistry() {
 
 // timingOf collects the inputs for choosing a shard's heartbeat timeout. These are the
 // timeout that the measured round trips require, and the range of timeouts that the
-// other voters use. A voter that has not reported is left out, or a lost region would shorten
-// the lease just when the quorum is farthest away.
+// other voters use. A voter that has not reported lately is left out, or a lost region would
+// shorten the lease just when the quorum is farthest away.
 func timingOf(shard uint32, needed time.Duration, voters []consensus.Place, self string, reports map[string]timingReport) consensus.Timing {
 	timing := consensus.Timing{Needed: needed, Shortest: needed, Longest: 0}
 	for _, v := range voters {
 		reported := time.Duration(reports[v.Node].HeartbeatUS[shard]) * time.Microsecond
-		if v.Node == self || reported == 0 {
+		if v.Node == self || reported == 0 || time.Since(reports[v.Node].at) > exchangeEvery+exchangeTimeout {
 			continue
 		}
 		timing.Shortest, timing.Longest = min(timing.Shortest, reported), max(timing.Longest, reported)
