@@ -72,7 +72,9 @@ func (n *NodeCaller) Drain(ctx context.Context, name string) error {
 }
 
 // operateCall is the timeout for one attempt of an administrative call.
-const operateCall = 6 * time.Second
+//
+// With its two audit events, a block takes 11 round trips between regions, of up to 600 ms each.
+const operateCall = 10 * time.Second
 
 // GetShards returns the positions of the node's replicas.
 func (n *NodeCaller) GetShards(ctx context.Context) (*edgereelv1.GetShardsResponse, error) {
