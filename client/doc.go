@@ -20,7 +20,8 @@
 //   - If there is no response within Config.AttemptTimeout, it sends a hedged request
 //     to the next node, and the first result wins. A late rejection still rules out
 //     its own attempt. The hedge starts immediately if the node's port is reported
-//     unreachable. A call has at most one attempt open on each node, for up to 6 s.
+//     unreachable. A call has at most one attempt open on each node, for up to 6 s,
+//     or 15 s if it opens a wallet or launches a game.
 //   - Each Player or Operator has a budget of two hedges. A hedge that helps is free.
 //     Otherwise ten late calls, or two prompt ones, earn it back. If the budget is
 //     spent, a hedge waits 2 to 3 s longer.

@@ -48,8 +48,11 @@ func TestRoundTrips_AtStart(t *testing.T) {
 
 func TestTiming_LostVoterDoesNotShortenTheLease(t *testing.T) {
 	const needed = 900 * time.Millisecond
-	reports := map[string]timingReport{"ap": {HeartbeatUS: map[uint32]int64{1: needed.Microseconds()}}}
-	got := timingOf(1, needed, []consensus.Place{{Node: "eu"}, {Node: "us"}, {Node: "ap"}}, "us", reports)
+	reports := map[string]timingReport{
+		"ap": {HeartbeatUS: map[uint32]int64{1: needed.Microseconds()}, at: time.Now()},
+		"sa": {HeartbeatUS: map[uint32]int64{1: 300_000}, at: time.Now().Add(-2 * exchangeEvery)},
+	}
+	got := timingOf(1, needed, []consensus.Place{{Node: "eu"}, {Node: "us"}, {Node: "ap"}, {Node: "sa"}}, "us", reports)
 	if want := (consensus.Timing{Needed: needed, Shortest: needed, Longest: needed}); got != want {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
