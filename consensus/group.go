@@ -31,6 +31,8 @@ type Group struct {
 	comparison *comparison
 	// candidacy is this replica's readiness during the leader's latest silence.
 	candidacy atomic.Pointer[candidacy]
+	// earlyClocks passes the readings from a vote to the proposer.
+	earlyClocks atomic.Pointer[earlyClocks]
 	// slowAt is when the watchdog last found the disk slow.
 	slowAt atomic.Pointer[time.Time]
 	inbox  *inbox

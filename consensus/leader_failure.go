@@ -395,6 +395,7 @@ func (g *Group) campaignIfAgreed(ctx context.Context, s leaderView, raftInput in
 	}
 	g.cfg.Logger.Info("leader lost, starting an election", "shard", g.cfg.Shard, "ended", kind == askEnd,
 		"leader", s.leader, "term", s.term, "silent_ms", time.Since(s.contact).Milliseconds())
+	g.readClocksEarly(s.term + 1)
 	err := raftInput.Inject(ctx, raft.RPC{
 		Command: strictraft.StandNow(g.cfg.Node), RespChan: make(chan raft.RPCResponse, 1),
 	})

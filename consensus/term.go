@@ -114,7 +114,7 @@ func (p *proposer) open(ctx context.Context) error {
 	p.settle()
 	p.term.number = 0
 	asked := make(chan readings, 1)
-	p.group.wg.Go(func() { asked <- p.askClocks(ctx) })
+	p.group.wg.Go(func() { asked <- p.openingClocks(ctx, number) })
 	initialized := p.initialized()
 	if !initialized {
 		if err := p.group.raft.Barrier(proposeTimeout).Error(); err != nil {
@@ -322,20 +322,24 @@ func (p *proposer) alarmJump(results []wallet.Result) {
 // disagree with this node's clock, it asks all voters. This prevents one peer that
 // responds quickly with the wrong time from deposing a correct leader or setting shard time.
 func (p *proposer) askClocks(ctx context.Context) readings {
-	asked, cancel := context.WithTimeout(ctx, max(minClocksTimeout, p.group.heartbeat()))
-	defer cancel()
-	voters := p.group.Voters()
-	ms, err := p.cfg.Peers.Clocks(asked, voters)
-	if err != nil {
-		return readings{err: fmt.Errorf("compare clocks: %w", err)}
-	}
-	r := readings{ms: ms, at: time.Now()}
-	if !p.agree(ms, clockSlack) && len(ms) < len(voters) {
-		if all := p.askEach(ctx); len(all) > len(ms) {
+	r := p.group.majorityClocks(ctx)
+	if r.err == nil && !p.agree(r.ms, clockSlack) && len(r.ms) < len(p.group.Voters()) {
+		if all := p.askEach(ctx); len(all) > len(r.ms) {
 			r = readings{ms: all, at: time.Now()}
 		}
 	}
 	return r
+}
+
+// majorityClocks reads the clocks of the first majority that responds.
+func (g *Group) majorityClocks(ctx context.Context) readings {
+	ctx, cancel := context.WithTimeout(ctx, max(minClocksTimeout, g.heartbeat()))
+	defer cancel()
+	ms, err := g.cfg.Peers.Clocks(ctx, g.Voters())
+	if err != nil {
+		return readings{err: fmt.Errorf("compare clocks: %w", err)}
+	}
+	return readings{ms: ms, at: time.Now()}
 }
 
 // askEach reads this node's clock and those of all peers that answer.

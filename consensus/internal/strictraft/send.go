@@ -41,6 +41,7 @@ func (t *Transport) prepare(id raft.ServerID, args *raft.AppendEntriesRequest) e
 		return err
 	}
 	if b := t.backlog.Load(); b != nil {
+		t.addOpening(b, args)
 		b.fill(args)
 	}
 	if err := t.withholdDemotion(id, args); err != nil || MixedCall {

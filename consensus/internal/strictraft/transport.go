@@ -48,6 +48,8 @@ type Transport struct {
 	portions portions
 	// campaign is the latest pre-vote round, or nil.
 	campaign atomic.Pointer[campaign]
+	// opening is the term of the last ExpectOpening.
+	opening atomic.Uint64
 	// ineligible keeps this replica from starting elections (eligible.go).
 	ineligible atomic.Bool
 
@@ -284,6 +286,7 @@ var errShut = errors.New("this replica has not yet verified its state with a maj
 // RequestVote asks a voter for its vote.
 func (t *Transport) RequestVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
 	err := t.Transport.RequestVote(id, target, args, resp)
+	t.note(id, true, err) // a failure in an earlier term must not hold back the first entries
 	if err == nil && t.Guard != nil {
 		t.Guard.recordProgress(string(id), resp.Term, logPosition{})
 	}
