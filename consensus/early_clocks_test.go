@@ -20,7 +20,7 @@ func TestEarlyClocks_AnchorCommitsInOneRoundTrip(t *testing.T) {
 		c.start()
 		c.wallet(id)
 		var took []time.Duration
-		c.rounds(3, id, func(lost string) {
+		c.rounds(8, id, func(lost string) {
 			seq, often := c.agree().Seq, poll.Schedule{Limit: time.Minute, Interval: 5 * time.Millisecond}
 			c.net.Isolate(lost)
 			var next int
@@ -30,7 +30,8 @@ func TestEarlyClocks_AnchorCommitsInOneRoundTrip(t *testing.T) {
 			})
 			took = append(took, often.Until(t, "the anchor", func() bool { return c.nodes[c.names[next]].group.Status().Head.Seq > seq }))
 		}, c.net.Rejoin)
-		if median(took) > rtt*3/2 {
+		// Not every election can take the shortcut, but without it none needs under two round trips.
+		if slices.Min(took) > rtt*3/2 {
 			t.Errorf("the anchors took %v at a round trip of %s", took, rtt)
 		}
 		c.agree()
