@@ -13,8 +13,9 @@ import (
 // Parameters for clock anchors. An anchor is a committed set of the voters' clock
 // readings, which bounds the timestamps of later entries.
 const (
-	anchorEvery   = time.Minute
-	clocksTimeout = 400 * time.Millisecond
+	anchorEvery = time.Minute
+	// minClocksTimeout is the shortest wait for the readings, which otherwise follows the round trip.
+	minClocksTimeout = 400 * time.Millisecond
 	// clockSlack is how far the first majority's clocks may differ from the leader's before it
 	// asks the other voters too.
 	clockSlack = 2 * time.Second
@@ -113,7 +114,7 @@ func (p *proposer) open(ctx context.Context) error {
 	p.settle()
 	p.term.number = 0
 	asked := make(chan readings, 1)
-	p.group.wg.Go(func() { asked <- p.askClocks(ctx) })
+	p.group.wg.Go(func() { asked <- p.openingClocks(ctx, number) })
 	initialized := p.initialized()
 	if !initialized {
 		if err := p.group.raft.Barrier(proposeTimeout).Error(); err != nil {
@@ -321,25 +322,30 @@ func (p *proposer) alarmJump(results []wallet.Result) {
 // disagree with this node's clock, it asks all voters. This prevents one peer that
 // responds quickly with the wrong time from deposing a correct leader or setting shard time.
 func (p *proposer) askClocks(ctx context.Context) readings {
-	asked, cancel := context.WithTimeout(ctx, clocksTimeout)
-	defer cancel()
-	voters := p.group.Voters()
-	ms, err := p.cfg.Peers.Clocks(asked, voters)
-	if err != nil {
-		return readings{err: fmt.Errorf("compare clocks: %w", err)}
-	}
-	r := readings{ms: ms, at: time.Now()}
-	if !p.agree(ms, clockSlack) && len(ms) < len(voters) {
-		if all := p.askEach(ctx); len(all) > len(ms) {
+	r := p.group.majorityClocks(ctx)
+	if r.err == nil && !p.agree(r.ms, clockSlack) && len(r.ms) < len(p.group.Voters()) {
+		if all := p.askEach(ctx); len(all) > len(r.ms) {
 			r = readings{ms: all, at: time.Now()}
 		}
 	}
 	return r
 }
 
+// majorityClocks reads the clocks of the first majority that responds.
+func (g *Group) majorityClocks(ctx context.Context) readings {
+	ctx, cancel := context.WithTimeout(ctx, max(minClocksTimeout, g.heartbeat()))
+	defer cancel()
+	ms, err := g.cfg.Peers.Clocks(ctx, g.Voters())
+	if err != nil {
+		return readings{err: fmt.Errorf("compare clocks: %w", err)}
+	}
+	return readings{ms: ms, at: time.Now()}
+}
+
 // askEach reads this node's clock and those of all peers that answer.
 func (p *proposer) askEach(ctx context.Context) []int64 {
-	ctx, cancel := context.WithTimeout(ctx, clocksTimeout)
+	// A voter that is down uses up this time, and the other readings age meanwhile.
+	ctx, cancel := context.WithTimeout(ctx, min(max(minClocksTimeout, p.group.heartbeat()/2), clockSlack))
 	defer cancel()
 	voters := p.group.Voters()
 	pairs := make(chan []int64, len(voters))
