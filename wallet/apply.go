@@ -105,7 +105,8 @@ func (s *Shard) blank() *Result {
 // anchorMS is the time set by the last Clock operation. SinceAnchorMS is the monotonic
 // time that the proposer has measured since then. Entries from a node that did not
 // propose that Clock operation leave the clock unchanged, because their SinceAnchorMS
-// counts from a different starting point.
+// counts from a different starting point. While shard time is slewed, only SinceAnchorMS
+// counts, because the timestamp is then ahead of the clocks too.
 func (s *Shard) advance(e *Entry) {
 	if s.anchorMS == 0 || e.Proposer != s.anchorBy || e.SinceAnchorMS < 0 || e.SinceAnchorMS > maxTimeMS {
 		return
@@ -113,8 +114,11 @@ func (s *Shard) advance(e *Entry) {
 	if mutantLocalClock {
 		e.StampMS = mutantNow()
 	}
-	limit := s.anchorMS + e.SinceAnchorMS + clockSlackMS
-	s.nowMS = max(s.nowMS, min(e.StampMS, limit, maxTimeMS))
+	clockMS := s.anchorMS + e.SinceAnchorMS
+	if s.anchorMS >= s.steps.slewUntilMS {
+		clockMS = min(e.StampMS, clockMS+clockSlackMS)
+	}
+	s.advanceTo(clockMS)
 }
 
 // sealer holds the salt generator and the buffers that seal uses to build the journal

@@ -42,7 +42,7 @@ type BlockRecord struct {
 	Expires bool
 }
 
-// Active reports whether the block is in force at a shard time.
+// Active reports whether the block is in force at a time of [Shard.ClockMS].
 func (b BlockRecord) Active(nowMS int64) bool { return !b.Expires || nowMS < b.UntilMS }
 
 func (b BlockRecord) endMS() int64 { return cmp.Or(b.UntilMS, math.MaxInt64) }

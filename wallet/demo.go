@@ -6,7 +6,7 @@ func (s *Shard) NewDemo(open *OpenWallet, game string, balanceMinor int64) (*Sha
 	demo := New()
 	demo.demo = true
 	demo.cluster, demo.number, demo.epoch, demo.version = s.cluster, s.number, s.epoch, s.version
-	s.UpdateDemo(demo, open.Operator, game, s.nowMS)
+	s.UpdateDemo(demo, open.Operator, game, s.ClockMS())
 	entry := Entry{Version: 1, Ops: []Op{open}}
 	out, err := demo.Apply(entry.Encode())
 	if err != nil {

@@ -15,6 +15,7 @@ var ErrReleased = errors.New("frozen state was released")
 // to it, so retaining a Frozen costs as much memory as has changed since the freeze.
 type Frozen struct {
 	head       Head
+	clockMS    int64
 	setBackMS  int64
 	byTokenSeq uint64
 	// start is the encoded beginning of the snapshot: the header and the small
@@ -60,7 +61,7 @@ func (s *Shard) Freeze() *Frozen {
 
 // image is like Freeze, but the view is valid only until the next entry is applied.
 func (s *Shard) image() *Frozen {
-	f := &Frozen{head: s.Head(), setBackMS: s.setBackMS, byTokenSeq: s.byTokenSeq}
+	f := &Frozen{head: s.Head(), clockMS: s.ClockMS(), setBackMS: s.setBackMS, byTokenSeq: s.byTokenSeq}
 	if s.version < versionPacked {
 		f.start, f.whole = s.oldSnapshot(), true
 		return f

@@ -31,12 +31,11 @@ func (s *Shard) checkGameSwitch(a *account, game string) error {
 	if steppedMS == 0 {
 		return nil
 	}
-	leftMS := s.gameSwitchMS(a) - s.age(steppedMS)
-	if leftMS <= 0 {
+	if s.waited(steppedMS) >= s.gameSwitchMS(a) {
 		return nil
 	}
 	refusal := refuse(CodeOtherGameActive, "only one game may be played at a time; game %q can start %d ms after the last step in another", game, s.gameSwitchMS(a))
-	refusal.Resume = &Resume{Limit: "game_switch", AtMS: s.nowMS + leftMS}
+	refusal.Resume = &Resume{Limit: "game_switch", AtMS: s.waitEndMS(steppedMS, s.gameSwitchMS(a))}
 	return refusal
 }
 

@@ -23,7 +23,7 @@ import (
 //   - Version 8 lets a catalogue pin a release, and a jurisdiction forbid simultaneous games.
 //     Its new seeds use draw algorithm 2. It adds jackpots and PayJackpot.
 //   - Version 9 adds cap rule 2 with ReadPots, and the display names of tiers.
-//   - Version 10 adds cap rule 3.
+//   - Version 10 adds cap rule 3. A step of the clocks no longer stalls shard time or shortens a wait.
 const Version uint8 = 10
 
 // versionReleases is the first ledger version with the Release operation and with

@@ -34,6 +34,11 @@ const (
 	maxCashMinor     = 1_000_000_000_000_000
 	cashRetentionMS  = 124 * 24 * 60 * 60 * 1000
 	keptCheckpoints  = 256
+	// clockStepMS is the largest change of the voters' clocks that does not count as a step. After a
+	// step back, shard time loses 1 ms in every slewDivisor. A shard remembers maxSkips steps forward.
+	clockStepMS = 1000
+	slewDivisor = 10
+	maxSkips    = 16
 	// cohortMostMS limits how long the statistics wait for a cohort (the rounds that
 	// started in one period) to finish. Without a limit, one abandoned round would
 	// keep the others from being counted.

@@ -24,10 +24,10 @@ func (s *Shard) losses(l *LimitState, zone ZoneOffsets) (current Losses) {
 		case len(zone) != 0 || l.EndsMS[period] != 0:
 			endMS = max(endMS, zone.nearestEndMS(period, endMS))
 		}
-		if s.nowMS < endMS {
+		if s.ClockMS() < endMS {
 			current.LossMinor[period], current.EndsMS[period] = l.LossMinor[period], endMS
 		} else {
-			current.EndsMS[period] = zone.PeriodEndMS(period, s.nowMS)
+			current.EndsMS[period] = zone.PeriodEndMS(period, s.ClockMS())
 		}
 	}
 	return current
@@ -35,7 +35,11 @@ func (s *Shard) losses(l *LimitState, zone ZoneOffsets) (current Losses) {
 
 // storeLosses is the inverse of losses.
 func (s *Shard) storeLosses(l *LimitState, zone ZoneOffsets, current Losses) {
-	l.LossMinor, l.CountedMS = current.LossMinor, s.nowMS
+	l.LossMinor = current.LossMinor
+	// A period that fast clocks began early must not begin again when the corrected ones reach it.
+	if l.CountedMS < s.ClockMS() || l.CountedMS > s.nowMS {
+		l.CountedMS = s.ClockMS()
+	}
 	if len(zone) != 0 || l.EndsMS[DailyLoss] != 0 {
 		l.EndsMS = current.EndsMS
 	}
@@ -93,7 +97,7 @@ func (s *Shard) NewRecount(id ID) *Recount {
 		return nil
 	}
 	zone := s.zoneOf(a)
-	return &Recount{Losses{EndsMS: s.losses(&a.limits, zone).EndsMS}, zone, s.nowMS}
+	return &Recount{Losses{EndsMS: s.losses(&a.limits, zone).EndsMS}, zone, s.ClockMS()}
 }
 
 // Add counts an amount of a round that ended at the given time. It reports whether that time

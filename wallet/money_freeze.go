@@ -19,6 +19,6 @@ func (s *Shard) TouchesFreeze(o *Block) (bool, error) {
 	return slices.ContainsFunc(b.all(BlockOrigin{}), func(r BlockRecord) bool {
 		// IDs can repeat, and which of those blocks is lifted depends on the time, so all count.
 		named := o.Change == nil || o.Change.ID == r.ID || o.Change.ID == "" && !r.NeedsID
-		return named && r.Blocked&BlockedWithdraw != 0 && r.Active(s.nowMS)
+		return named && r.Blocked&BlockedWithdraw != 0 && r.Active(s.ClockMS())
 	}), err
 }

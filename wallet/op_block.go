@@ -168,7 +168,7 @@ func (s *Shard) nextBlock(old *block, o *Block) (*block, *Result, error) {
 	if old != nil {
 		*b = *old
 	}
-	if err := b.carryOut(o, s.nowMS); err != nil {
+	if err := b.carryOut(o, s.ClockMS()); err != nil {
 		return nil, nil, err
 	}
 	b.seq, b.number = s.seq+1, max(b.number, o.Number)
@@ -385,7 +385,7 @@ func (s *Shard) mayClaim(o *Claim) error {
 		return nil
 	}
 	b, err := s.personBlock(o.Person)
-	if b.at(s.nowMS) != 0 {
+	if b.at(s.ClockMS()) != 0 {
 		err = refuse(CodePlayerBlocked, "the operator has blocked this player")
 	}
 	return err

@@ -90,7 +90,7 @@ func (o *Deposit) apply(s *Shard) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := a.blocked(BlockedDeposit, s.nowMS); err != nil && !s.isUndone(key) {
+	if err := a.blocked(BlockedDeposit, s.ClockMS()); err != nil && !s.isUndone(key) {
 		return nil, err
 	}
 	if o.AmountMinor > math.MaxInt64-a.balance-a.exposure() {
@@ -122,7 +122,7 @@ func (o *Withdraw) apply(s *Shard) (*Result, error) {
 	if s.isUndone(key) {
 		return s.forceDebit(a, o.AmountMinor, key, rec)
 	}
-	if err := a.blocked(BlockedWithdraw, s.nowMS); err != nil {
+	if err := a.blocked(BlockedWithdraw, s.ClockMS()); err != nil {
 		return nil, err
 	}
 	if err := s.needsSecond(key, o.Meta, o.Approver, o.ApproverVerified); err != nil {

@@ -67,9 +67,10 @@ const ClockJump = "clock_jump"
 // An operator can force a jump by giving a reason.
 //
 // If most clocks are wrong at once, a wrong jump may be accepted. Shard time then
-// moves back when the clocks are corrected.
+// moves back when the clocks are corrected. If it is at most an hour ahead, it is slewed
+// instead, or stalls before version 10.
 func (s *Shard) agree(readings []int64, reason string) *Result {
-	expected, measured := s.nowMS, s.anchorMS != 0 && s.proposer == s.anchorBy && s.sinceMS > 0 && s.sinceMS <= maxTimeMS
+	expected, measured := s.ClockMS(), s.anchorMS != 0 && s.proposer == s.anchorBy && s.sinceMS > 0 && s.sinceMS <= maxTimeMS
 	if measured {
 		expected = s.anchorMS + s.sinceMS
 	}
@@ -77,7 +78,11 @@ func (s *Shard) agree(readings []int64, reason string) *Result {
 	if agreed < expected {
 		agreed = min(readings[len(readings)/2], expected)
 	}
-	res, guessed := &Result{}, false
+	forwardMS := max(agreed-expected, 0)
+	if !measured {
+		forwardMS = min(forwardMS, s.steps.rejectedMS) // the rest may be downtime
+	}
+	res, guessed, rejectedMS := &Result{}, false, int64(0)
 	if reason == "" && jumps(expected, agreed) {
 		denied := measured && !s.guessed && agreed > expected
 		for _, ms := range readings {
@@ -86,13 +91,17 @@ func (s *Shard) agree(readings []int64, reason string) *Result {
 		if denied {
 			agreed, res.Incident = min(expected, maxTimeMS), ClockJump
 			guessed = s.guessed || !measured
+			forwardMS, rejectedMS = 0, forwardMS
 		}
 	}
 	s.anchorMS, s.anchorBy, s.guessed = agreed, s.proposer, guessed
 	if agreed < s.nowMS-clockJumpMS {
-		s.nowMS, s.setBackMS = agreed, agreed
+		s.nowMS, s.setBackMS, s.steps = agreed, agreed, s.steps.before(agreed)
+	} else if s.version >= versionClockSteps {
+		s.steps.rejectedMS = rejectedMS
+		s.noteStep(agreed, forwardMS)
 	}
-	s.nowMS = max(s.nowMS, agreed)
+	s.advanceTo(agreed)
 	return res
 }
 

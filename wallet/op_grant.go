@@ -135,7 +135,7 @@ func (o *GrantFreeRounds) checkPlayable(s *Shard, a *account) error {
 			return refuse(CodeStakeLimit, "the stake is %d; game %q takes %d to %d", o.StakeMinor, name, least, greatest)
 		}
 	}
-	return a.blocked(BlockedPlay, s.nowMS)
+	return a.blocked(BlockedPlay, s.ClockMS())
 }
 
 // grantsToKeep returns the grants that are active or have an open round, which inUse counts,

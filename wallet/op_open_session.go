@@ -83,7 +83,7 @@ func (s *Shard) PrepareSession(wallet ID, key, game string) (SessionBasis, *Resu
 }
 
 func (s *Shard) checkNewSession(a *account, game string) error {
-	if err := a.blocked(BlockedPlay, s.nowMS); err != nil {
+	if err := a.blocked(BlockedPlay, s.ClockMS()); err != nil {
 		return err
 	}
 	g := s.games[game]

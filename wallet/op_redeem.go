@@ -53,7 +53,7 @@ func (o *Redeem) apply(s *Shard) (*Result, error) {
 	}
 	a := s.account(o.Wallet)
 	used := s.redemptionsOf(a)
-	used.add(redemption{o.Code, o.KeyDigest, o.ExpiresMS, s.seq + 1}, s.nowMS)
+	used.add(redemption{o.Code, o.KeyDigest, o.ExpiresMS, s.seq + 1}, s.ClockMS())
 	a.packedRedemptions = used.pack()
 	res := s.walletResult(a)
 	res.Game = o.Game
@@ -80,6 +80,23 @@ func (s *Shard) PrepareRedeem(o *Redeem) (*Result, error) {
 	return nil, err
 }
 
+// LatestCodeMS returns the highest [Redeem.ExpiresMS] that could supersede a wallet's next launch
+// code. It exceeds that code's own expiry only if the clocks were set back.
+func (s *Shard) LatestCodeMS(wallet ID) int64 {
+	a := s.account(wallet)
+	if a == nil {
+		return 0
+	}
+	used := s.redemptionsOf(a)
+	latestMS := used.forgottenMS
+	for _, r := range used.recent {
+		if r.expiresMS < s.nowMS+clockJumpMS { // see redemptionsOf
+			latestMS = max(latestMS, r.expiresMS)
+		}
+	}
+	return latestMS
+}
+
 // LaunchModule returns the digest of the module that plays a wallet's next step in a game,
 // or a refusal if the wallet may not play it. A player can return to an open round even if
 // the game takes no new ones.
@@ -91,7 +108,7 @@ func (s *Shard) LaunchModule(wallet ID, game string) (Hash, error) {
 	case g == nil:
 		return Hash{}, refuse(CodeUnknownGame, "no game %.64q", game)
 	}
-	if err := a.blocked(BlockedPlay, s.nowMS); err != nil {
+	if err := a.blocked(BlockedPlay, s.ClockMS()); err != nil {
 		return Hash{}, err
 	}
 	for _, ses := range a.sessions {

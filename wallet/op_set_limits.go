@@ -180,7 +180,7 @@ func (s *Shard) checkConfirmation(l Limit, c LimitChange) error {
 	if l.final() != c.Value {
 		return refuse(CodeNoIncreaseDue, "no change of the %s limit to %d is pending", c.Kind, c.Value)
 	}
-	if dueMS := s.limitView(c.Kind, l).PendingAtMS; dueMS > s.nowMS {
+	if dueMS := s.limitView(c.Kind, l).PendingAtMS; dueMS > s.ClockMS() {
 		refusal := refuse(CodeNoIncreaseDue, "the change of the %s limit can be confirmed from %s", c.Kind, formatTime(dueMS))
 		refusal.Resume = &Resume{Limit: c.Kind.String(), AtMS: dueMS}
 		return refusal

@@ -63,7 +63,7 @@ func (f *Frozen) OpenRounds(operator string, minAgeMS int64, limit int) (oldest 
 }
 
 func (f *Frozen) openRound(a *account, ses *session) OpenRound {
-	r, old := ses.round, age(ses.openedMS, f.head.TimeMS, f.setBackMS) >= abandonedMS || a.blocked(BlockedPlay, f.head.TimeMS) != nil
+	r, old := ses.round, age(ses.openedMS, f.head.TimeMS, f.setBackMS) >= abandonedMS || a.blocked(BlockedPlay, f.clockMS) != nil
 	old = old || ses.pastTerm(f.operators[a.operator], f.head.TimeMS, f.setBackMS)
 	return OpenRound{
 		Wallet: a.id, Currency: a.currency, Session: ses.number, Game: ses.game, HeldMinor: r.costMinor + r.wonMinor(), OpenedMS: ses.openedMS,

@@ -46,7 +46,7 @@ func (s *Shard) canPlayOn(r *round) bool {
 func (s *Shard) mayDecide(a *account, ses *session, person string) error {
 	switch {
 	case person == "":
-		return a.blocked(BlockedPlay, s.nowMS)
+		return a.blocked(BlockedPlay, s.ClockMS())
 	case !validName(person):
 		return refuse(CodeInvalid, "an approver's name may have at most %d bytes", maxNameBytes)
 	case ses.round == nil:
@@ -57,7 +57,7 @@ func (s *Shard) mayDecide(a *account, ses *session, person string) error {
 
 // mayEnd refuses to let staff end a round that its player can still play.
 func (s *Shard) mayEnd(a *account, ses *session) error {
-	if !ses.round.frozen && !s.abandoned(a, ses) && a.blocked(BlockedPlay, s.nowMS) == nil {
+	if !ses.round.frozen && !s.abandoned(a, ses) && a.blocked(BlockedPlay, s.ClockMS()) == nil {
 		return refuse(CodeRoundNotFrozen, "round %s can still be played", Ref{a.id, ses.round.number})
 	}
 	return nil

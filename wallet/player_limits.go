@@ -68,7 +68,7 @@ func ceiling(value int64) int64 { return cmp.Or(value, math.MaxInt64) }
 // current applies a pending value that is due. Play never stores the result, so a
 // corrected clock brings the stricter limit back.
 func (s *Shard) current(l Limit) Limit {
-	if l.RequestedMS != 0 && !l.NeedsConfirmation && s.age(l.RequestedMS) >= coolingOffMS {
+	if l.RequestedMS != 0 && !l.NeedsConfirmation && s.waited(l.RequestedMS) >= coolingOffMS {
 		return Limit{Value: l.Pending}
 	}
 	return l
@@ -111,7 +111,7 @@ func (s *Shard) appendLimits(list []LimitView, a *account) []LimitView {
 		if kind < lossPeriods {
 			v.Used, v.ResetsAtMS = saturatingAdd(losses.LossMinor[kind], a.atStake()), losses.EndsMS[kind]
 		} else if c := s.realityCheck(a); c.Valid && kind == SessionTime {
-			v.Used, v.ResetsAtMS = c.ElapsedMS, s.nowMS-s.age(a.sitting.lastMS)+breakMS
+			v.Used, v.ResetsAtMS = c.ElapsedMS, s.waitEndMS(a.sitting.lastMS, breakMS)
 		}
 		list = append(list, v)
 	}
@@ -121,7 +121,7 @@ func (s *Shard) appendLimits(list []LimitView, a *account) []LimitView {
 func (s *Shard) limitView(kind LimitKind, l Limit) LimitView {
 	v := LimitView{Kind: kind, Value: l.Value, NeedsConfirmation: l.NeedsConfirmation}
 	if l.RequestedMS != 0 {
-		v.Pending, v.PendingAtMS = l.Pending, s.nowMS-s.age(l.RequestedMS)+coolingOffMS
+		v.Pending, v.PendingAtMS = l.Pending, s.waitEndMS(l.RequestedMS, coolingOffMS)
 	}
 	return v
 }
@@ -130,7 +130,7 @@ func (s *Shard) limitView(kind LimitKind, l Limit) LimitView {
 func (s *Shard) closedView(a *account, by *storedSibling) LimitView {
 	v := LimitView{Kind: by.Period}
 	if by.LimitedUntilMS != math.MaxInt64 {
-		v.PendingAtMS = by.LimitedUntilMS
+		v.PendingAtMS = s.ClockAt(s.limitedUntilMS(&by.Sibling))
 	}
 	for period := range lossPeriods {
 		if first := s.limitView(period, s.current(a.limits.Limits[period])); ceiling(first.PendingAtMS) < ceiling(v.PendingAtMS) {
@@ -158,21 +158,22 @@ func (s *Shard) limitViews(a *account) []LimitView {
 func (s *Shard) checkPlayerLimits(a *account, costMinor int64) error {
 	var views [coolingKinds]LimitView
 	var hit LimitView
-	resumeMS := s.nowMS
+	nowMS := s.ClockMS()
+	resumeMS := nowMS
 	limits := s.appendLimits(views[:0], a)
 	for _, v := range limits {
-		if ms := v.allowsFromMS(s.nowMS, s.nowMS, costMinor, a.atStake()); ms > resumeMS {
+		if ms := v.allowsFromMS(nowMS, nowMS, costMinor, a.atStake()); ms > resumeMS {
 			hit, resumeMS = v, ms
 		}
 	}
-	if resumeMS == s.nowMS {
+	if resumeMS == nowMS {
 		return nil
 	}
 	// Another limit may be reached during the wait: time runs on, and wins end with their period.
-	for checkedMS := s.nowMS; checkedMS != resumeMS; {
+	for checkedMS := nowMS; checkedMS != resumeMS; {
 		checkedMS = resumeMS
 		for _, v := range limits {
-			resumeMS = v.allowsFromMS(s.nowMS, resumeMS, costMinor, a.atStake())
+			resumeMS = v.allowsFromMS(nowMS, resumeMS, costMinor, a.atStake())
 		}
 	}
 	refusal := hit.refusal(costMinor, a.currency.Code)

@@ -66,11 +66,11 @@ func (s *Shard) realityCheckIntervalMS(a *account) int64 {
 }
 
 func (s *Shard) realityCheck(a *account) RealityCheck {
-	idleMS := s.age(a.sitting.lastMS)
+	idleMS := s.waited(a.sitting.lastMS)
 	if a.sitting.lastMS == 0 || idleMS >= breakMS {
 		return RealityCheck{}
 	}
-	return RealityCheck{Valid: true, NetMinor: a.sitting.netMinor, ElapsedMS: a.sitting.elapsedMS + idleMS}
+	return RealityCheck{Valid: true, NetMinor: a.sitting.netMinor, ElapsedMS: a.sitting.elapsedMS + idleMS + s.slewedSince(a.sitting.lastMS)}
 }
 
 // startSitting starts a sitting unless there is one. It does not interrupt a break that is

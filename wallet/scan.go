@@ -165,7 +165,7 @@ func (s *Shard) OperatorProfiles() (all []Operator) {
 
 // TimeOf returns the shard time at which e would start if it were applied next.
 func (s *Shard) TimeOf(e *Entry) int64 {
-	clock := Shard{nowMS: s.nowMS, anchorMS: s.anchorMS, anchorBy: s.anchorBy}
+	clock := Shard{nowMS: s.nowMS, anchorMS: s.anchorMS, anchorBy: s.anchorBy, steps: s.steps}
 	clock.advance(e)
 	return clock.nowMS
 }

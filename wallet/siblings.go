@@ -80,13 +80,21 @@ func (l Limit) untilMS() int64 {
 	return math.MaxInt64
 }
 
+// limitedUntilMS returns the end of a sibling's loss limits, which skipped time brings no nearer.
+func (s *Shard) limitedUntilMS(known *Sibling) int64 {
+	if known.LimitedUntilMS == 0 {
+		return 0
+	}
+	return s.steps.afterSkips(known.LimitedUntilMS-coolingOffMS) + coolingOffMS
+}
+
 // closedBy returns the sibling whose loss limit refuses the paid rounds of a wallet without
 // one, or nil. There are no exchange rates, so a limit cannot be converted.
 func (s *Shard) closedBy(a *account) (longest *storedSibling) {
 	untilMS := s.nowMS
 	for i := range a.siblings {
-		if known := &a.siblings[i]; known.LimitedUntilMS > untilMS {
-			longest, untilMS = known, known.LimitedUntilMS
+		if known := &a.siblings[i]; s.limitedUntilMS(&known.Sibling) > untilMS {
+			longest, untilMS = known, s.limitedUntilMS(&known.Sibling)
 		}
 	}
 	if longest == nil || slices.ContainsFunc(a.limits.Limits[:lossPeriods], func(l Limit) bool { return s.current(l).Value != 0 }) {
@@ -99,7 +107,7 @@ func (s *Shard) closedBy(a *account) (longest *storedSibling) {
 // were set a moment ago.
 func (s *Shard) isDividing(a *account) bool {
 	return !slices.ContainsFunc(a.siblings, func(known storedSibling) bool {
-		return known.LimitedUntilMS > s.nowMS && (known.limitedMS == 0 || s.age(known.limitedMS) >= divideMS)
+		return s.limitedUntilMS(&known.Sibling) > s.nowMS && (known.limitedMS == 0 || s.age(known.limitedMS) >= divideMS)
 	})
 }
 
@@ -127,7 +135,7 @@ func (s *Shard) learn(a *account, theirs *SharedLimits) {
 	case i < 0:
 		a.siblings = append(a.siblings, storedSibling{Sibling: theirs.Sibling})
 	case theirs.Number > a.siblings[i].Number:
-		if a.siblings[i].LimitedUntilMS <= s.nowMS && theirs.LimitedUntilMS > s.nowMS {
+		if s.limitedUntilMS(&a.siblings[i].Sibling) <= s.nowMS && theirs.LimitedUntilMS > s.nowMS {
 			a.siblings[i].limitedMS = s.nowMS
 		}
 		a.siblings[i].Sibling = theirs.Sibling
@@ -143,7 +151,7 @@ func (s *Shard) learn(a *account, theirs *SharedLimits) {
 	} else if theirs.IntervalChangedMS == l.IntervalChangedMS {
 		l.RealityCheckIntervalMS = stricterLimit(l.RealityCheckIntervalMS, theirs.RealityCheckIntervalMS)
 	}
-	if theirs.PlayedMS != 0 && s.nowMS-theirs.PlayedMS < breakMS {
+	if theirs.PlayedMS != 0 && s.nowMS-s.steps.afterSkips(theirs.PlayedMS) < breakMS {
 		s.joinSitting(a, min(theirs.StartedMS, s.nowMS), min(theirs.PlayedMS, s.nowMS))
 	}
 }
@@ -151,7 +159,8 @@ func (s *Shard) learn(a *account, theirs *SharedLimits) {
 func (s *Shard) joinSitting(a *account, startedMS, playedMS int64) {
 	c := s.realityCheck(a)
 	if c.Valid {
-		startedMS, playedMS = min(startedMS, s.nowMS-c.ElapsedMS), max(playedMS, s.nowMS-s.age(a.sitting.lastMS))
+		ownMS := s.nowMS - s.age(a.sitting.lastMS)
+		startedMS, playedMS = min(startedMS, ownMS-a.sitting.elapsedMS), max(playedMS, ownMS)
 	} else if a.sharesTime() {
 		a.lastBeforeBreak = a.lastSession
 	}

@@ -39,6 +39,7 @@ func (s *Shard) encodeHead(w *writer) {
 	}
 	s.encodePots(w)
 	s.encodeReadings(w)
+	s.steps.encode(w)
 }
 
 func (s *Shard) decodeHead(r *reader) {
@@ -69,6 +70,9 @@ func (s *Shard) decodeHead(r *reader) {
 	}
 	s.decodePots(r)
 	s.decodeReadings(r)
+	if s.version >= versionClockSteps {
+		s.steps.decode(r)
+	}
 	if r.err == nil && s.version > Version {
 		r.fail(fmt.Errorf("ledger version %d: %w", s.version, ErrUnsupported))
 	}

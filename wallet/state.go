@@ -24,6 +24,7 @@ type Shard struct {
 	// operation rejected a time jump because the voters' clocks disagreed, and no
 	// leader had measured how much time had really passed; see agree.
 	guessed bool
+	steps   clockSteps
 	// byTokenSeq is the sequence of the RequireTokens operation, or 0 if there was none.
 	byTokenSeq uint64
 	// epochs holds what DeclareEpoch has recorded.

@@ -216,9 +216,9 @@ func (s *Shard) prepareRound(ev *Evaluation, a *account, ses *session, req *Play
 	}
 	if p := s.operators[a.operator]; p != nil && p.MinCycleMS > 0 {
 		ev.MinCycleMS = p.MinCycleMS
-		if a.lastRoundMS != 0 && s.age(a.lastRoundMS) < p.MinCycleMS {
+		if a.lastRoundMS != 0 && s.waited(a.lastRoundMS) < p.MinCycleMS {
 			refusal := refuseRetryable(CodeTooFast, "a game cycle lasts at least %d ms", p.MinCycleMS)
-			refusal.RetryAfterMS = p.MinCycleMS - s.age(a.lastRoundMS)
+			refusal.RetryAfterMS = s.waitEndMS(a.lastRoundMS, p.MinCycleMS) - s.ClockMS()
 			return refusal
 		}
 	}

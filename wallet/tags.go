@@ -24,10 +24,11 @@ const (
 
 // Since version 7, the head of a snapshot ends with tagged fields too.
 const (
-	tagEpochs   = 0x60
-	tagKeyFiles = 0x62
-	tagPots     = 0x64
-	tagReadings = 0x66
+	tagEpochs     = 0x60
+	tagKeyFiles   = 0x62
+	tagPots       = 0x64
+	tagReadings   = 0x66
+	tagClockSteps = 0x67
 )
 
 // tagLimitRules starts the fields of an operator's settings that concern player limits.

@@ -193,8 +193,8 @@ func (s *Shard) View(id ID) (View, bool) {
 	v.LastSeq, v.CarryFraction, v.Seamless = a.links.last, a.carryFraction, a.seamless()
 	v.Grants = s.grantViews(a)
 	if b := a.block; b != nil {
-		v.Blocked, v.BlockedSeq = b.at(s.nowMS), b.seq
-		v.Strictest = b.records.strictest(s.nowMS).BlockOrigin
+		v.Blocked, v.BlockedSeq = b.at(s.ClockMS()), b.seq
+		v.Strictest = b.records.strictest(s.ClockMS()).BlockOrigin
 	}
 	v.Limits, v.Reality, v.Tokens = s.limitViews(a), s.realityCheck(a), a.tokens()
 	if next := s.committedNext(a); next != nil {
