@@ -20,7 +20,8 @@ type confirmed struct {
 }
 
 // ConfirmClocks makes the shard adopt the voters' clocks, however far they have
-// jumped. An administrator calls it after correcting the clocks, and must give a
+// jumped. Shard time that is at most an hour ahead is not set back (PROTOCOL 2).
+// An administrator calls it after correcting the clocks, and must give a
 // reason. It is idempotent. It works only on the leader, and only if a majority of the
 // clocks is close to the leader's.
 func (g *Group) ConfirmClocks(ctx context.Context, reason string) (wallet.Result, error) {
@@ -51,7 +52,7 @@ func (p *proposer) confirm(c confirm) (wallet.Result, error) {
 	if err := p.open(c.ctx); err != nil {
 		return wallet.Result{}, p.group.retryable(CodeNotReady, err)
 	}
-	r := p.askClocks(c.ctx)
+	r := p.askClocks(c.ctx).current()
 	if err := p.checkClocks(r); err != nil {
 		return wallet.Result{}, p.group.retryable(CodeNotReady, err)
 	}

@@ -52,6 +52,8 @@ type readings struct {
 	ms  []int64
 	at  time.Time
 	err error
+	// disputed is true if ms holds only the bounds of clocks that disagree; see resolve.
+	disputed bool
 }
 
 // tell logs a change of leader and reports it to the observer. It polls for the
@@ -120,7 +122,7 @@ func (p *proposer) open(ctx context.Context) error {
 			return fmt.Errorf("apply what came before term %d: %w", number, err)
 		}
 	}
-	r := <-asked
+	r := p.resolve(<-asked)
 	if err := p.checkClocks(r); err != nil {
 		p.cfg.Logger.Warn("leader not ready", "shard", p.cfg.Shard, "term", number, "error", err)
 		return err
@@ -269,6 +271,8 @@ func (p *proposer) anchor(r readings) {
 		p.cfg.Logger.Warn("clock anchor not renewed", "shard", p.cfg.Shard, "error", r.err)
 		return
 	}
+	r = p.resolve(r)
+	p.commitIfOutvoted(r)
 	if p.checkClocks(r) != nil {
 		p.term.number = 0
 		return
@@ -369,14 +373,7 @@ func (p *proposer) askEach(ctx context.Context) []int64 {
 // agree reports whether a majority of the voters have a clock within limit of
 // the local clock. This node counts toward that majority.
 func (p *proposer) agree(clocksMS []int64, limit time.Duration) bool {
-	own := p.cfg.Now().UnixMilli()
-	near := 0
-	for _, ms := range clocksMS {
-		if max(ms-own, own-ms) <= limit.Milliseconds() {
-			near++
-		}
-	}
-	return 2*near > len(p.group.Voters())
+	return 2*readings{ms: clocksMS}.near(p.cfg.Now().UnixMilli(), limit) > len(p.group.Voters())
 }
 
 // checkClocks validates readings, and transfers leadership if this node's clock
@@ -388,7 +385,7 @@ func (p *proposer) checkClocks(r readings) error {
 		return r.err
 	case len(r.ms) > len(p.group.Voters()):
 		return fmt.Errorf("compare clocks: %d readings of %d voters", len(r.ms), len(p.group.Voters()))
-	case p.agree(r.ms, MaxClockDrift):
+	case r.disputed, p.agree(r.ms, MaxClockDrift):
 		return nil
 	}
 	p.cfg.Logger.Error("this node's clock is off: it does not lead", "shard", p.cfg.Shard,
