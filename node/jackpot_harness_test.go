@@ -94,7 +94,7 @@ func withPots(t *testing.T, layOut func(*pods), test func(*potCluster)) {
 }
 
 func (c *potCluster) token(holder string, roles ...string) string {
-	text, err := c.issuer(c.T, cluster1, 0).Operator(holder, roles, time.Hour)
+	text, err := c.issuer(c.T, cluster1, 0).Operator(holder, roles, 12*time.Hour)
 	must(c.T, err)
 	return text
 }

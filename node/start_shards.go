@@ -85,10 +85,10 @@ func (n *Node) startShards() error {
 	if err != nil {
 		return err
 	}
-	n.tallies = &catalog.Tallies{Config: &n.cfg, Replicas: n.replicas, Roster: n.roster, Mesh: n.rpc, Times: n.times, Now: n.now, Log: n.log}
+	n.tallies = &catalog.Tallies{Config: &n.cfg, Replicas: n.replicas, Roster: n.roster, Mesh: n.rpc, Times: n.times, Now: time.Now, Log: n.log}
 	n.monitor = &monitor.Monitor{
 		Replicas: n.replicas, Roster: n.roster, TransferTargets: n.peers.TransferTargets, Gossip: n.gossip, Disk: n.disk,
-		Ready: n.health.Ready, Verdict: n.health.Verdict, QueueSize: n.cfg.Limits.Queue, Metrics: n.tel.Metrics, Now: n.now, Log: n.log,
+		Ready: n.health.Ready, Verdict: n.health.Verdict, QueueSize: n.cfg.Limits.Queue, Metrics: n.tel.Metrics, Now: n.now, ClusterNow: n.clock.NowOrZero, Log: n.log,
 	}
 	n.trust = n.newTrust()
 	n.startHistory()
@@ -115,7 +115,7 @@ func (n *Node) groupConfig(shard placement.Shard, compare *consensus.CompareConf
 func (n *Node) newLeaderService(r *replica.Replica, keyFiles leader.KeyFiles) (service *leader.Service) {
 	service = leader.New(leader.Config{
 		Node: n.cfg.Node, Shard: r.Shard, Group: r.Group, Journal: r.Journal, KeyFiles: keyFiles, Modules: n.releases, PreviewDraws: n.opts.PreviewDraws,
-		Seeds: n.keys, Directory: n.keys, Metrics: n.tel.Metrics, Now: n.now, ClusterNow: n.clock.Now, Rand: n.opts.Rand, Logger: n.log,
+		Seeds: n.keys, Directory: n.keys, Metrics: n.tel.Metrics, Now: time.Now, ClusterNow: n.clock.Now, Rand: n.opts.Rand, Logger: n.log,
 		MaxStakeMinor: n.cfg.Limits.MaxStakeMinor, Freeze: r.Group.Freeze, ConfirmClocksAs: r.Group.ConfirmClocksAs,
 		Tokens: n.keys, ByToken: n.approvals().ByToken, CasinoWallet: n.casinoWallet, OpenIdentity: n.keys.OpenIdentity,
 		Backlogged: r.Group.Backlogged, MaxWait: func() time.Duration { return time.Duration(n.maxWait.Load()) },

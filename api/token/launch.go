@@ -29,6 +29,9 @@ type Launch struct {
 	OwnerGeneration uint64 `json:"owner_generation,omitempty"`
 	// Code is the random number of a launch code. It is 0 in a player's token.
 	Code uint64 `json:"code,string,omitempty"`
+	// OrderMS replaces the code's expiry in the ledger, which orders a wallet's codes by it. It is
+	// set only if an earlier code expires later, because the clocks were set back.
+	OrderMS int64 `json:"order,string,omitempty"`
 	// EndsAtMS is the time beyond which no token is renewed.
 	EndsAtMS int64 `json:"ends,string"`
 	// These identify the operator's token that launched the game.

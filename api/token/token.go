@@ -127,7 +127,7 @@ type privateClaims struct {
 	Casino  []byte       `json:"casino,omitempty"`
 }
 
-// Issuer signs tokens. All fields but Now are required.
+// Issuer signs tokens. All fields but Now and Backdate are required.
 type Issuer struct {
 	Key ed25519.PrivateKey
 	// KeyID names the public key to verifiers.
@@ -136,6 +136,9 @@ type Issuer struct {
 	Audience string
 	// Now is the wall clock; nil means time.Now.
 	Now func() time.Time
+	// Backdate makes a token valid from that long before its issue, so that it still works after
+	// the clocks are set back. It does not change the expiry.
+	Backdate time.Duration
 }
 
 // Player issues a token for one wallet of one player. ttl is counted from now
@@ -188,7 +191,7 @@ func (i Issuer) issue(claims privateClaims, ttl time.Duration) (string, error) {
 		Issuer:    issuer,
 		Audience:  jwt.Audience{i.Audience},
 		IssuedAt:  jwt.NewNumericDate(now),
-		NotBefore: jwt.NewNumericDate(now),
+		NotBefore: jwt.NewNumericDate(now.Add(-i.Backdate)),
 		Expiry:    jwt.NewNumericDate(now.Add(ttl)),
 	}).Serialize()
 	if err != nil {

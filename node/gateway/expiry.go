@@ -19,6 +19,9 @@ const (
 	// inFlightTime is how much later in shard time a request can commit that was admitted
 	// at the last moment. It covers the router's timeout and the difference between clocks.
 	inFlightTime = 10 * time.Second
+	// playerTokenBackdate is how far the clocks can be set back without interrupting players. It
+	// covers a clock that was set to any time zone's local time.
+	playerTokenBackdate = 24 * time.Hour
 )
 
 // expiry describes a caller's expired token or signature.
@@ -42,11 +45,21 @@ func expiryOf(c *caller, signature signing.Verified, now time.Time) *expiry {
 	return e
 }
 
+// clockAt returns the time of the voters' clocks at a position. Without a replica it returns shard
+// time, which is never earlier.
+func (g *Gateway) clockAt(p *edgereelv1.Position) int64 {
+	ms := p.GetShardTimeMs()
+	if replica := g.cfg.Replica(p.GetShard()); replica != nil {
+		replica.View(func(sh *wallet.Shard) { ms = sh.ClockAt(ms) })
+	}
+	return ms
+}
+
 // conceal filters a shard's response to a caller with an expired credential, who may learn
 // only the results of operations from before the expiry (PROTOCOL 9). A later result looks
 // like no result. So does a refusal, because insufficient_funds would reveal the balance.
 // An unknown effect always reaches the caller (PROTOCOL 10).
-func (e *expiry) conceal(res proto.Message, err error) error {
+func (e *expiry) conceal(res proto.Message, err error, clockAt func(*edgereelv1.Position) int64) error {
 	if err != nil {
 		d := api.DetailOf(err)
 		switch code := wallet.Code(d.GetCode()); {
@@ -57,7 +70,7 @@ func (e *expiry) conceal(res proto.Message, err error) error {
 		return err
 	}
 	committed, ok := res.(interface{ GetPosition() *edgereelv1.Position })
-	if !ok || committed.GetPosition().GetShardTimeMs() > e.at.Add(inFlightTime).UnixMilli() {
+	if !ok || clockAt(committed.GetPosition()) > e.at.Add(inFlightTime).UnixMilli() {
 		return e.refusal
 	}
 	switch res := res.(type) {

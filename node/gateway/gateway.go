@@ -311,7 +311,7 @@ func (g *Gateway) routeTo(ctx context.Context, shard router.Shard, req, res prot
 	a := admitted(ctx)
 	if a.expired != nil {
 		defer func() {
-			if err = a.expired.conceal(res, err); a.limited != nil && errors.Is(err, a.expired.refusal) {
+			if err = a.expired.conceal(res, err, g.clockAt); a.limited != nil && errors.Is(err, a.expired.refusal) {
 				err = g.limitError(a.limited) // as for an idempotency key that was never used
 			}
 		}()

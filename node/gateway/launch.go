@@ -75,6 +75,9 @@ func (l launches) Launch(ctx context.Context, req *edgereelv1.LaunchRequest) (*e
 	by, now := ClaimsOf(ctx), l.cfg.Now().Truncate(time.Second) // tokens count whole seconds
 	launch.Code, launch.EndsAtMS = max(launch.Code, 1), now.Add(launchTTL).UnixMilli()
 	launch.BySubject, launch.ByNumber, launch.ByKeyID, launch.ByCluster = by.Subject, by.Generation, by.KeyID, by.Tenant() == token.TenantCluster
+	if latestMS := checked.GetLatestCodeMs(); latestMS > now.Add(launchCodeTTL).UnixMilli() {
+		launch.OrderMS = latestMS + 1
+	}
 	issuer.Now = func() time.Time { return now }
 	code, err := issuer.Launched(by.Operator, launch, checked.GetTokenGeneration(), launchCodeTTL)
 	if len(code) > maxTokenBytes {
@@ -184,7 +187,9 @@ func (l launches) grantAccess(ctx context.Context, key string) (*edgereelv1.Game
 		return nil, err
 	}
 	launch, checked := *claims.Launch, &edgereelv1.CheckLaunchResponse{}
-	check := &edgereelv1.CheckLaunchRequest{Wallet: launch.Wallet, Game: launch.Game, Code: launch.Code, CodeExpiresAtMs: claims.Expires.UnixMilli(), Key: key}
+	check := &edgereelv1.CheckLaunchRequest{
+		Wallet: launch.Wallet, Game: launch.Game, Code: launch.Code, CodeExpiresAtMs: max(claims.Expires.UnixMilli(), launch.OrderMS), Key: key,
+	}
 	if err := l.route(ctx, check, checked); err != nil {
 		return nil, err
 	}
@@ -193,7 +198,8 @@ func (l launches) grantAccess(ctx context.Context, key string) (*edgereelv1.Game
 	}
 	start := now.Truncate(time.Second)
 	ttl := min(launchedTokenTTL, time.UnixMilli(launch.EndsAtMS).Sub(start))
-	launch.Code, issuer.Now = 0, func() time.Time { return start }
+	launch.Code, launch.OrderMS = 0, 0
+	issuer.Now, issuer.Backdate = func() time.Time { return start }, playerTokenBackdate
 	text, err := issuer.Launched(claims.Operator, launch, claims.Generation, ttl)
 	if err != nil {
 		return nil, fmt.Errorf("sign a player token: %w", err)

@@ -328,7 +328,7 @@ func TestSender_RefundsALateBet(t *testing.T) {
 		for range 25 {
 			c.Advance(t, time.Hour)
 		}
-		if <-time.After(2 * time.Second); len(lost.outbox(t)) != 0 {
+		if <-time.After(time.Hour + 2*time.Second); len(lost.outbox(t)) != 0 { // so old an item is sent hourly
 			t.Error("the cancellation is still repeated after a day")
 		}
 	})

@@ -106,7 +106,7 @@ func (s *Service) playerEntries(ctx context.Context, call *Call, player string) 
 		return nil, err
 	}
 	s.cfg.Group.View(func(sh *wallet.Shard) {
-		res.Blocks, res.BlocksNumber = blockMessages(state.All(legacy), sh.Head().TimeMS), state.Number
+		res.Blocks, res.BlocksNumber = blockMessages(state.All(legacy), sh.ClockMS()), state.Number
 		res.IndependentBlocks = sh.Head().Version >= wallet.VersionOf(&wallet.Block{Change: &wallet.BlockChange{}})
 		for _, currency := range sh.CurrencyCodesOf(operator) {
 			if id, ok := sh.Claimed(wallet.Hash(s.cfg.Directory.Lookup(operator, player, currency))); ok {

@@ -188,7 +188,7 @@ func TestBet_RefusalsNeitherPileUpNorStopPlay(t *testing.T) {
 			for range 25 {
 				c.Advance(t, time.Hour)
 			}
-			if <-time.After(2 * time.Second); len(p.outbox(t)) != 0 {
+			if <-time.After(time.Hour + 2*time.Second); len(p.outbox(t)) != 0 { // so old an item is sent hourly
 				t.Fatalf("after a day, %s leaves %v", test.cancellation, p.outbox(t))
 			}
 		}

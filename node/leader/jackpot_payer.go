@@ -130,7 +130,7 @@ func (s *Service) payUntilError(ctx context.Context, leads func() bool, metrics 
 	var last *payAttempt
 	for {
 		if report, waiting := s.oldestClaims(); waiting > 0 && failed == nil && leads() {
-			metrics.JackpotClaims(s.cfg.Shard, waiting, s.cfg.Now().Sub(time.UnixMilli(report.Claims[0].TimeMS)))
+			metrics.JackpotClaims(s.cfg.Shard, waiting, s.ledgerNow().Sub(time.UnixMilli(report.Claims[0].TimeMS)))
 			if next := last.followedBy(report); next != nil {
 				go func() { done <- s.attemptPayment(ctx, next) }()
 				last = next

@@ -43,8 +43,10 @@ func (s *Service) checkLaunch(ctx context.Context, call *Call, req *edgereelv1.C
 	// A retry gets a new token, so it must pass these checks too.
 	var module wallet.Hash
 	var view wallet.View
+	var latestCodeMS int64
 	s.cfg.Group.View(func(sh *wallet.Shard) {
 		view, _ = sh.View(id)
+		latestCodeMS = sh.LatestCodeMS(id)
 		module, err = sh.LaunchModule(id, req.GetGame())
 	})
 	switch {
@@ -53,7 +55,7 @@ func (s *Service) checkLaunch(ctx context.Context, call *Call, req *edgereelv1.C
 	case err != nil:
 		return nil, err
 	}
-	return &edgereelv1.CheckLaunchResponse{ModuleDigest: module.String(), TokenGeneration: view.Tokens, Position: s.position(&res)}, nil
+	return &edgereelv1.CheckLaunchResponse{ModuleDigest: module.String(), TokenGeneration: view.Tokens, Position: s.position(&res), LatestCodeMs: latestCodeMS}, nil
 }
 
 // CheckLaunchVersion refuses a launch while the shard could elect a leader that ignores the

@@ -103,7 +103,7 @@ type Config struct {
 	// Freeze returns an immutable view of all wallets. If nil, ListOpenRounds is not
 	// supported.
 	Freeze func() *wallet.Frozen
-	// ClusterNow dates the bets that are sent to a casino. It defaults to Now.
+	// ClusterNow dates the bets that are sent to a casino, and ages outbox items and claims. It defaults to Now.
 	ClusterNow func() time.Time
 	// ConfirmClocks makes the shard accept the voters' clocks. If nil, that call is
 	// not supported.

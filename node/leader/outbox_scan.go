@@ -36,7 +36,7 @@ func (s *Service) Deliver(ctx context.Context, leads func() bool, metrics Outbox
 	for interval := scanInterval; pause.For(ctx, interval); {
 		if interval = scanRest; s.reportWallets(metrics) {
 			began := time.Now()
-			metrics.Outbox(s.cfg.Shard, s.scan(ctx), s.cfg.Now())
+			metrics.Outbox(s.cfg.Shard, s.scan(ctx), s.ledgerNow())
 			interval = max(scanInterval, 20*time.Since(began)) // a long backlog must not take other operators' CPU
 		}
 	}

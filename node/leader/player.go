@@ -75,7 +75,7 @@ func (s *Service) play(ctx context.Context, call *Call, req *edgereelv1.PlayRequ
 // the time of its last entry, and only the entry that confirms the refusal advances it.
 func (s *Service) hasLapsed(err error) (lapsed bool) {
 	if refusal, ok := errors.AsType[*wallet.Refusal](err); ok && refusal.Resume != nil && refusal.Resume.AtMS != 0 {
-		s.cfg.Group.View(func(sh *wallet.Shard) { lapsed = refusal.Resume.AtMS <= sh.Head().TimeMS })
+		s.cfg.Group.View(func(sh *wallet.Shard) { lapsed = refusal.Resume.AtMS <= sh.ClockMS() })
 	}
 	return lapsed
 }

@@ -245,7 +245,8 @@ func (p *outboxPass) isDue(box *wallet.Outbox, item *wallet.OutboxItem) bool {
 	}
 	now := p.service.cfg.Now()
 	last, sent := p.sentAt[item.ItemID]
-	pause := min(max(last.Sub(time.UnixMilli(item.TimeMS))/2, minResend), maxPause)
+	ageAtLast := time.UnixMilli(max(p.service.cfg.ClusterNow().UnixMilli(), box.TimeMS)).Sub(time.UnixMilli(item.TimeMS)) - now.Sub(last)
+	pause := min(max(ageAtLast/2, minResend), maxPause)
 	return !sent || p.reason == forPlayer || now.Sub(last).Abs() >= pause
 }
 

@@ -37,7 +37,7 @@ func ReadDirectory(sh *wallet.Shard, req *edgereelv1.ReadDirectoryRequest) *edge
 	}
 	if copy(digest[:], req.GetPerson()) == len(digest) {
 		blocks, err := sh.PlayerBlock(digest)
-		res.Blocked = err != nil || blocks.Blocked|blocks.Records.Blocked(sh.Head().TimeMS) != 0
+		res.Blocked = err != nil || blocks.Blocked|blocks.Records.Blocked(sh.ClockMS()) != 0
 	}
 	return res
 }

@@ -36,7 +36,7 @@ type Metrics struct {
 	archive                  archiveMetrics
 	tree                     treeMetrics
 	pruning                  pruningMetrics
-	clockSkew                *prometheus.GaugeVec
+	clockSkew, timeAhead     *prometheus.GaugeVec
 	missing, lost            *prometheus.GaugeVec
 	journal, stateBudget     *prometheus.GaugeVec
 	canaryRounds             *prometheus.GaugeVec
@@ -113,10 +113,11 @@ func newMetrics(registry prometheus.Registerer, cfg Config) (*Metrics, error) {
 		Namespace: namespace, Name: "clock_seconds", Help: "This node's clock at scrape time, in Unix seconds.",
 	}, m.clockSeconds)
 	m.clockSkew = gauge("clock_skew_seconds", "The largest difference between this host's clock and that of a responding voter of the registry.")
+	m.timeAhead = gauge("shard_time_ahead_seconds", "How far shard time is ahead of the time that the voters agree on, as after their clocks were set back.", "shard")
 	m.engine = gauge("engine_fault", "1 if this node's game engine has the fault: self_test if its compiler computed wrong outcomes, or interpreter if it cannot compile games.", "fault")
 	build := gauge("build_info", "Constant 1, labelled with the node's build and identity.", "build", "cluster", "node", "region")
 	all := append(runtimeCollectors(), m.rounds, m.steps, m.incidents, m.stakes, m.wins, m.freeStakes, m.freeWins, m.refusals, m.limited, m.leaderChanges,
-		m.evaluate, m.commit, m.batch, fsync, m.leads, m.sequence, m.voters, m.lag, m.queue, m.members, m.differs, m.still, m.modules, m.engine, damaged, segments, free, m.journal, m.stateBudget, m.missing, m.lost, trust, clock, m.clockSkew, build,
+		m.evaluate, m.commit, m.batch, fsync, m.leads, m.sequence, m.voters, m.lag, m.queue, m.members, m.differs, m.still, m.modules, m.engine, damaged, segments, free, m.journal, m.stateBudget, m.missing, m.lost, trust, clock, m.clockSkew, m.timeAhead, build,
 		m.canaryRounds, m.canaryReturn, m.canaryRollbacks, m.liveAlarms, m.keyProviders, m.authorityEnd, m.browserEnd, m.browserLife, m.tokenEnds, m.addressFailures, calls)
 	all = append(all, m.alarms.create()...)
 	all = append(all, m.jackpots.create()...)
@@ -355,6 +356,11 @@ func (m *Metrics) UseClock(now func() time.Time) { m.now.Store(&now) }
 
 // ClockSkew sets the largest difference between this host's clock and a voter's.
 func (m *Metrics) ClockSkew(skew time.Duration) { m.clockSkew.WithLabelValues().Set(skew.Seconds()) }
+
+// ShardTimeAhead sets how far a shard's time is ahead of cluster time.
+func (m *Metrics) ShardTimeAhead(shard uint32, ahead time.Duration) {
+	m.timeAhead.WithLabelValues(label(shard)).Set(ahead.Seconds())
+}
 
 func (m *Metrics) clockSeconds() float64 {
 	now := time.Now

@@ -11,7 +11,7 @@ func (m *Metrics) ForgetReplica(shard uint32) {
 	for _, g := range []*prometheus.GaugeVec{m.stateBudget, m.idempotency.count, m.idempotency.failing} {
 		g.DeletePartialMatch(prometheus.Labels{"shard": label(shard)})
 	}
-	for _, gauges := range []*prometheus.GaugeVec{m.leads, m.verdict.hasLeader, m.sequence, m.voters, m.lag, m.queue, m.differs, m.still, m.missing, m.lost, m.journal, m.sweep.stuck, m.tree.failing} {
+	for _, gauges := range []*prometheus.GaugeVec{m.leads, m.verdict.hasLeader, m.sequence, m.timeAhead, m.voters, m.lag, m.queue, m.differs, m.still, m.missing, m.lost, m.journal, m.sweep.stuck, m.tree.failing} {
 		gauges.DeleteLabelValues(label(shard))
 	}
 }

@@ -1049,8 +1049,10 @@ type CheckLaunchResponse struct {
 	ModuleDigest    string                 `protobuf:"bytes,1,opt,name=module_digest,json=moduleDigest,proto3" json:"module_digest,omitempty"`
 	TokenGeneration uint64                 `protobuf:"varint,2,opt,name=token_generation,json=tokenGeneration,proto3" json:"token_generation,omitempty"`
 	Position        *Position              `protobuf:"bytes,3,opt,name=position,proto3" json:"position,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// The highest code_expires_at_ms that could supersede the wallet's next code.
+	LatestCodeMs  int64 `protobuf:"varint,4,opt,name=latest_code_ms,json=latestCodeMs,proto3" json:"latest_code_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *CheckLaunchResponse) Reset() {
@@ -1102,6 +1104,13 @@ func (x *CheckLaunchResponse) GetPosition() *Position {
 		return x.Position
 	}
 	return nil
+}
+
+func (x *CheckLaunchResponse) GetLatestCodeMs() int64 {
+	if x != nil {
+		return x.LatestCodeMs
+	}
+	return 0
 }
 
 // Principal is the caller's identity, as verified by the gateway.
@@ -3732,11 +3741,12 @@ const file_edgereel_v1_mesh_proto_rawDesc = "" +
 	"\x04game\x18\x02 \x01(\tR\x04game\x12\x12\n" +
 	"\x04code\x18\x03 \x01(\x06R\x04code\x12+\n" +
 	"\x12code_expires_at_ms\x18\x04 \x01(\x03R\x0fcodeExpiresAtMs\x12\x10\n" +
-	"\x03key\x18\x05 \x01(\tR\x03key\"\x98\x01\n" +
+	"\x03key\x18\x05 \x01(\tR\x03key\"\xbe\x01\n" +
 	"\x13CheckLaunchResponse\x12#\n" +
 	"\rmodule_digest\x18\x01 \x01(\tR\fmoduleDigest\x12)\n" +
 	"\x10token_generation\x18\x02 \x01(\x04R\x0ftokenGeneration\x121\n" +
-	"\bposition\x18\x03 \x01(\v2\x15.edgereel.v1.PositionR\bposition\"\x9b\x02\n" +
+	"\bposition\x18\x03 \x01(\v2\x15.edgereel.v1.PositionR\bposition\x12$\n" +
+	"\x0elatest_code_ms\x18\x04 \x01(\x03R\flatestCodeMs\"\x9b\x02\n" +
 	"\tPrincipal\x12\x1a\n" +
 	"\boperator\x18\x01 \x01(\tR\boperator\x12\x16\n" +
 	"\x06player\x18\x02 \x01(\tR\x06player\x12\x16\n" +

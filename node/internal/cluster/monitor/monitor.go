@@ -51,6 +51,8 @@ type Monitor struct {
 	Metrics         *telemetry.Metrics
 	Now             func() time.Time
 	Log             *slog.Logger
+	// ClusterNow returns cluster time, or the zero time while that is unknown.
+	ClusterNow func() time.Time
 
 	loads atomic.Pointer[map[uint32]*edgereelv1.ShardLoad]
 
@@ -99,6 +101,9 @@ func (m *Monitor) UpdateMetrics() (loadPercent uint32, noLeader []uint32) {
 			noLeader = append(noLeader, id)
 		}
 		m.Metrics.Shard(id, st.Head.Seq, st.CommitIndex-min(st.CommitIndex, st.AppliedIndex))
+		if now := m.ClusterNow(); !now.IsZero() {
+			m.Metrics.ShardTimeAhead(id, max(time.UnixMilli(st.Head.TimeMS).Sub(now), 0))
+		}
 		m.Metrics.Voters(id, len(st.Voters))
 		m.Metrics.HasLeader(id, st.Leader != "" && !m.Roster.IsStopped(id))
 		var verdict *edgereelv1.GroupHealth

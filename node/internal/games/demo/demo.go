@@ -117,7 +117,7 @@ func (s *Service) serve(ctx context.Context, replica Replica, call leader.Call) 
 			l, err = newLedger(&s.cfg, source, id, call.Principal)
 		}
 		if err == nil {
-			source.UpdateDemo(l.state, call.Principal.GetOperator(), call.Principal.GetGame(), s.cfg.Now().UnixMilli())
+			source.UpdateDemo(l.state, call.Principal.GetOperator(), call.Principal.GetGame(), l.timeMS(s.cfg.Now()))
 		}
 	})
 	if err != nil {

@@ -33,6 +33,9 @@ type ledger struct {
 	records []storage.Record
 	service *leader.Service
 	rand    io.Reader
+	// startMS is the ledger's time at the moment started.
+	startMS int64
+	started time.Time
 }
 
 func startingBalance(brand *wallet.Operator, game, currency string) int64 {
@@ -55,13 +58,17 @@ func newLedger(cfg *Config, source *wallet.Shard, id wallet.ID, by *edgereelv1.P
 	if err != nil {
 		return nil, err
 	}
-	l := &ledger{wallet: id, state: state, rand: cfg.Rand}
+	l := &ledger{wallet: id, state: state, rand: cfg.Rand, started: cfg.Now()}
+	l.startMS = max(state.Head().TimeMS, l.started.UnixMilli())
 	l.service = leader.New(leader.Config{
 		Node: cfg.Node, Group: l, Journal: l, Modules: cfg.Modules, Seeds: plainSeeds{}, Metrics: noMetrics{},
 		DrawAlgorithm: cfg.DrawAlgorithm, HidesDraws: cfg.HidesDraws, Now: cfg.Now, Rand: cfg.Rand, Logger: slog.New(slog.DiscardHandler),
 	})
 	return l, nil
 }
+
+// timeMS follows the monotonic clock, so that a step of the host's clock does not stall the demo.
+func (l *ledger) timeMS(now time.Time) int64 { return l.startMS + now.Sub(l.started).Milliseconds() }
 
 func (l *ledger) sizeBytes() int {
 	size := baseBytes
