@@ -32,6 +32,9 @@ keep its own time. The nodes then log that "the voters' clocks jumped". Once the
 clocks are correct, run this command to make every shard adopt their time. It
 requires the admin role and is safe to retry.
 
+Smaller corrections need no command. A shard that is at most an hour ahead is never
+set back: its time runs 10% slower until the clocks have caught up.
+
 Exit codes: 0 all shards updated, 1 rejected or some shards remain (run it again).
 
 Examples:

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -44,6 +45,8 @@ type cluster struct {
 	wallets         []string
 	// faults has the keys "silent ADDRESS", "cut FROM TO", "slow NODE" and "paused NODE".
 	faults sync.Map
+	// clockAhead is added to every node's clock, in nanoseconds.
+	clockAhead atomic.Int64
 	// These apply to the nodes that start next. With servesTCP, a silent node responds over TCP.
 	servesTCP   bool
 	memoryBytes int64
@@ -157,6 +160,7 @@ func (s faultySocket) WriteTo(packet []byte, to net.Addr) (int, error) {
 func (c *cluster) start(name string) error {
 	n, err := nodes.Launcher{Options: func(o *node.Options) {
 		o.Games, o.NewHost = games.All()[:1], c.newHost
+		o.Now = func() time.Time { return time.Now().Add(time.Duration(c.clockAhead.Load())) }
 		o.FreeBytes = func(string) (free, size uint64, err error) { return 1 << 36, 1 << 37, nil }
 		if !c.servesTCP {
 			c.must(o.Sockets.PublicTCP.Close())
