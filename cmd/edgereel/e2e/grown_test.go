@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/internal/util/stamp"
 )
 
 // grownCluster adds a voter and an edge to a cluster. The returned function runs a command
@@ -44,7 +45,7 @@ func TestChecks_CoverNodesThatJoinedLater(t *testing.T) {
 	wantOutput(t, h.ok(run("ledger", "verify")), `\n1 +\d+ +4 +equal`, "The ledger is right")
 
 	h.ok(run("cluster", "drain", "us-1"))
-	wantOutput(t, h.ok(run("cluster", "status")), `us-1 +us +alive, draining `, `sa-1 .* 12 shards,registry +1\.2\.3 `, `sa-edge .* none +1\.2\.3 `)
+	wantOutput(t, h.ok(run("cluster", "status")), `us-1 +us +alive, draining `, `sa-1 .* 12 shards,registry +`+stamp.Release, `sa-edge .* none +`+stamp.Release)
 
 	h.ok(run("support-bundle", "--out", "bundle.tar.gz"))
 	bundle := unpacked(t, filepath.Join(h.home, "bundle.tar.gz"))
