@@ -181,7 +181,7 @@ func connectExisting(ctx context.Context, cfg Config, e Existing) (*existing, er
 		return nil, fmt.Errorf("%s: %w", cfg.Scenario.Name, err)
 	}
 	if cfg.Scenario.Load.Launches {
-		return nil, nil, fmt.Errorf("%s: load.launches cannot be used on an existing cluster; use `edgereel-chaos run`", cfg.Scenario.Name)
+		return nil, fmt.Errorf("%s: load.launches cannot be used on an existing cluster; use `edgereel-chaos run`", cfg.Scenario.Name)
 	}
 	if err := e.admit(cfg.Scenario); err != nil {
 		return nil, err
