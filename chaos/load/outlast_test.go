@@ -15,6 +15,7 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
+	"github.com/edgereel/edgereel/chaos/history"
 	"github.com/edgereel/edgereel/client"
 )
 
@@ -67,6 +68,25 @@ func TestRun_OutlastsAnOutage(t *testing.T) {
 				})
 				if (err == nil) != test.survives || test.survives && (len(node.closed) != 1 || node.closed[0] != got.Rounds || ctx.Err() == nil && got.Rounds != 3) {
 					t.Errorf("%s (refused: %t), %s: sessions of %v rounds, %+v, %v", node.procedure, node.refuses, name, node.closed, got, err)
+				}
+			})
+		}
+	}
+}
+
+func TestDouble_OutlastsAnOutage(t *testing.T) {
+	for _, node := range []outage{{procedure: "Play"}, {procedure: "Play", refuses: true}, {procedure: "OpenSession"}} {
+		for outlast, survives := range map[time.Duration]bool{time.Minute: false, time.Hour: true} {
+			synctest.Test(t, func(t *testing.T) {
+				ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+				defer cancel()
+				node.table, node.until = &table{limit: 10}, time.Now().Add(6*time.Minute)
+				err := Double(ctx, Config{
+					Client: client.Config{Nodes: []client.Node{{Name: "a", Address: "a:1"}, {Name: "b", Address: "b:1"}}, HTTP: node},
+					Seats:  []Seat{{Wallet: "w"}}, Game: "g", StakeMinor: 1, Outlast: outlast, Record: func(history.Record) {},
+				})
+				if (err == nil) != survives || survives && len(node.closed) != 1 {
+					t.Errorf("%s (refused: %t), outlasting %s: sessions of %v rounds, %v", node.procedure, node.refuses, outlast, node.closed, err)
 				}
 			})
 		}

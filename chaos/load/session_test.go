@@ -72,7 +72,7 @@ func (n *table) Play(_ context.Context, req *edgereelv1.PlayRequest) (*edgereelv
 	if n.unavailable--; n.unavailable >= 0 {
 		return nil, api.Refuse("casino_unavailable", "the wallet does not respond")
 	}
-	if n.open.GetRounds() >= n.limit {
+	if n.open == nil || n.open.GetRounds() >= n.limit {
 		return nil, api.Refuse("session_expired", "the session is full")
 	}
 	n.open.Rounds++
