@@ -45,6 +45,9 @@ func sentence(r *experiment.Result, operations []operationCount) string {
 	if len(unexamined) > 0 {
 		text += fmt.Sprintf(" The verdict does not cover %s, for which no operation was examined.", strings.Join(unexamined, ", "))
 	}
+	if len(r.Faults) > 0 && len(r.Faults[0].Shards) < r.Layout.Shards {
+		text += fmt.Sprintf(" The recovery times cover only the %d of %d shards that had a test player.", len(r.Faults[0].Shards), r.Layout.Shards)
+	}
 	return text
 }
 
