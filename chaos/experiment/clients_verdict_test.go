@@ -15,7 +15,7 @@ func TestOwnClients_Verdict(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.Load.Players, s.Method = 2, nil
+	s.Load.Players, s.Method, s.Length = 2, nil, 0
 	handshakes := func(at float64, overQUIC, overTCP uint64) func(*evidence) {
 		return func(e *evidence) {
 			c := e.timeline.Clients

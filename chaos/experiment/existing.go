@@ -34,6 +34,8 @@ type existing struct {
 	rehearsal *Rehearsal
 	// startSeq has, for each shard, a sequence number that every replica had before the run.
 	startSeq map[uint32]uint64
+	// homeOf has each shard's home region.
+	homeOf map[uint32]string
 	// ask makes the calls that are not recorded in the history.
 	ask *client.Client
 	// hold is outside.Hold, except in tests that run in virtual time.
@@ -45,6 +47,8 @@ type existing struct {
 	lock     *clusterLock
 	runToken *edgereelv1.IssueTokenResponse
 	observer *observer
+	// overlapped has the ended faults whose healing is yet to be checked. It has room for all.
+	overlapped chan *tracker
 	// background lasts until close, even if the run is interrupted.
 	background context.Context
 	stop       context.CancelFunc
@@ -80,7 +84,7 @@ func (in *existing) begin(ctx context.Context) (err error) {
 		return errors.Join(err, in.close())
 	}
 	in.work.Go(func() { in.lock.keep(background) })
-	in.observer = newObserver()
+	in.observer, in.overlapped = newObserver(), make(chan *tracker, len(in.rehearsal.Faults))
 	for _, n := range in.Nodes {
 		in.work.Go(func() { in.observer.poll(background, in.ask, n.Name, in.Token) })
 	}
@@ -193,7 +197,7 @@ func (in *existing) make(ctx context.Context, i scenario.Injection, nodes []stri
 			if heals[n] == nil {
 				return nil
 			}
-			return heals[n](ctx)
+			return in.withoutOutput("--heal", nodes[n], heals[n](ctx))
 		})
 		if err != nil {
 			in.unhealed.Store(true)
@@ -202,8 +206,18 @@ func (in *existing) make(ctx context.Context, i scenario.Injection, nodes []stri
 	}
 	return made, allAtOnce(len(nodes), func(n int) (err error) {
 		heals[n], err = in.one(ctx, i, nodes[n])
-		return err
+		return in.withoutOutput("--inject", nodes[n], err)
 	})
+}
+
+// withoutOutput shows the error of a user's command, and returns one that is fit for the report.
+// The command's output may have secrets, such as a key in a URL.
+func (in *existing) withoutOutput(flag, node string, err error) error {
+	if err == nil || in.Inject == "" {
+		return err
+	}
+	in.progress(fmt.Sprintf("%s for %s: %v", flag, node, err))
+	return fmt.Errorf("the command of %s did not succeed for %s; the run printed the reason, but did not save it", flag, node)
 }
 
 // allAtOnce calls do concurrently for each index below count, and joins the errors.

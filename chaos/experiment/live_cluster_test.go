@@ -56,10 +56,15 @@ type gameDay struct {
 
 func simulateGameDay(t *testing.T, test func(*testing.T, *gameDay)) {
 	t.Helper()
+	simulateGameDayOn(t, gameDayPlan, test)
+}
+
+func simulateGameDayOn(t *testing.T, planText string, test func(*testing.T, *gameDay)) {
+	t.Helper()
 	tier.CI(t)
 	loopback.Simulate(t, func(t *testing.T) {
 		g, dir := &gameDay{t: t, ctx: loopback.Context(t), onProgress: func(string) {}}, t.TempDir()
-		g.must(os.WriteFile(filepath.Join(dir, "plan.yaml"), []byte(gameDayPlan), 0o600))
+		g.must(os.WriteFile(filepath.Join(dir, "plan.yaml"), []byte(planText), 0o600))
 		plan, err := provision.ReadPlan(filepath.Join(dir, "plan.yaml"))
 		g.must(err)
 		cluster, err := provision.Prepare(provision.Folder(dir), plan, time.Now())

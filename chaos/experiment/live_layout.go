@@ -45,7 +45,7 @@ func (in *existing) discover(ctx context.Context) (scenario.Target, error) {
 		}
 	}
 	var t scenario.Target
-	in.Nodes, in.startSeq = nil, map[uint32]uint64{}
+	in.Nodes, in.startSeq, in.homeOf = nil, map[uint32]uint64{}, map[uint32]string{}
 	for _, n := range known {
 		named := slices.ContainsFunc(in.run.cfg.Scenario.Method, func(s scenario.Step) bool {
 			return s.Select.Node == n.Name || s.Select.Region == n.Region && perRegion[n.Region] == 0
@@ -87,6 +87,7 @@ func (in *existing) include(n client.Node, status *edgereelv1.StatusResponse) {
 		if seq, known := in.startSeq[s.GetShard()]; !known || s.GetShardSeq() < seq {
 			in.startSeq[s.GetShard()] = s.GetShardSeq()
 		}
+		in.homeOf[s.GetShard()] = s.GetHomeRegion()
 		if !slices.Contains(in.run.homes, s.GetHomeRegion()) {
 			in.run.homes = append(in.run.homes, s.GetHomeRegion())
 		}

@@ -4,6 +4,8 @@ import (
 	"context"
 	"slices"
 	"time"
+
+	"github.com/edgereel/edgereel/internal/util/wait"
 )
 
 // faults injects the scenario's faults or watches for somebody else's, and returns how far they
@@ -17,11 +19,34 @@ func (in *existing) faults(ctx context.Context, abort context.CancelCauseFunc, b
 	case in.oneAtATime():
 		return in.run.inTurn(ctx, abort, began)
 	default:
-		late := time.Since(began)
-		in.run.onSchedule(ctx, time.Now())
-		return late
+		return in.inGroups(ctx, abort, began)
 	}
 	return 0
+}
+
+// inGroups injects each group of overlapping faults on schedule, once the previous group is healed.
+func (in *existing) inGroups(ctx context.Context, abort context.CancelCauseFunc, began time.Time) (late time.Duration) {
+	plan := in.run.cfg.Scenario.Plan()
+	for next := 0; next < len(plan); {
+		first, end := next, plan[next].At+plan[next].For
+		for next++; next < len(plan) && plan[next].At < end; next++ {
+			end = max(end, plan[next].At+plan[next].For)
+		}
+		if !wait.For(ctx, time.Until(began.Add(plan[first].At+late))) || !in.mayInject(ctx) {
+			abort(nil)
+			break
+		}
+		in.run.onSchedule(ctx, time.Now().Add(-plan[first].At), plan[first:next], first+1)
+		for len(in.overlapped) > 0 {
+			if err := (<-in.overlapped).awaitHealing(); err != nil {
+				in.run.event(Event{Kind: EventTrouble, Text: err.Error()})
+				abort(err)
+				return late
+			}
+		}
+		late = max(late, time.Since(began)-end)
+	}
+	return late
 }
 
 // oneAtATime reports whether no faults are meant to overlap. Each then waits for the previous one,

@@ -110,20 +110,29 @@ func (t *tracker) describe() string {
 	return strings.Join(texts, " ")
 }
 
-// confirm returns an error unless the fault has shown on every node and no longer does. A heal
-// command can succeed without healing, so it waits for that even if ctx is canceled.
-func (t *tracker) confirm(ctx context.Context) error {
-	if t.in.oneAtATime() || ctx.Err() != nil { // otherwise another fault may cause the symptom
-		remains := t.in.await(t.in.background, func(now statuses) string {
-			for node, symptom := range t.symptoms(now) {
-				return node + " is still " + symptom
-			}
-			return ""
-		})
-		if remains != "" {
-			t.in.unhealed.Store(true)
-			return fmt.Errorf("not healed: %s after %s; check the heal command and the node's log, or raise heal.within", remains, t.in.patience())
+// awaitHealing returns an error if the fault still shows. A heal command can succeed without
+// healing, so it waits even if the run is interrupted.
+func (t *tracker) awaitHealing() error {
+	remains := t.in.await(t.in.background, func(now statuses) string {
+		for node, symptom := range t.symptoms(now) {
+			return node + " is still " + symptom
 		}
+		return ""
+	})
+	if remains == "" {
+		return nil
+	}
+	t.in.unhealed.Store(true)
+	return fmt.Errorf("not healed: %s after %s; check the heal command and the node's log, or raise heal.within", remains, t.in.patience())
+}
+
+// confirm returns an error unless the fault has shown on every node and no longer does. If another
+// fault may cause the same symptom, it leaves the second check to inGroups.
+func (t *tracker) confirm(ctx context.Context) error {
+	if !t.in.oneAtATime() {
+		t.in.overlapped <- t
+	} else if err := t.awaitHealing(); err != nil {
+		return err
 	}
 	unaffected := slices.DeleteFunc(slices.Clone(t.nodes), func(node string) bool { return t.seen[node] != "" })
 	if len(unaffected) > 0 && ctx.Err() == nil {

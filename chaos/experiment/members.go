@@ -35,8 +35,14 @@ func (r *run) look(ctx context.Context) {
 	asking.Wait()
 }
 
-// status returns a node's status, with a timeout of statusLimit.
+// distantStatusLimit replaces statusLimit on an existing cluster, whose nodes may be on another continent.
+const distantStatusLimit = time.Second
+
+// status returns a node's status, with a short timeout.
 func (r *run) status(ctx context.Context, name string) (*edgereelv1.StatusResponse, error) {
+	if r.existing() != nil {
+		return r.statusWithin(ctx, name, distantStatusLimit)
+	}
 	return r.statusWithin(ctx, name, statusLimit)
 }
 
@@ -73,6 +79,10 @@ func (r *run) ask(name string) *edgereelv1.StatusResponse {
 // partitioned node may report an outdated leader. learn therefore ignores a report
 // unless it has a higher Raft term or comes from the known leader itself.
 func (r *run) learn(name string, asked time.Time, shards []*edgereelv1.ShardStatus) (changes []Event) {
+	confirmed := asked
+	if r.existing() != nil {
+		confirmed = time.Now() // the round trip to a distant leader is no time without one
+	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, s := range shards {
@@ -88,8 +98,8 @@ func (r *run) learn(name string, asked time.Time, shards []*edgereelv1.ShardStat
 		if changed || without > silence {
 			changes = append(changes, Event{Kind: EventLeader, Shard: s.GetShard(), Term: s.GetTerm(), Nodes: []string{named}, LeaderlessNS: int64(without)})
 		}
-		if asked.After(known.said) {
-			known.said = asked
+		if confirmed.After(known.said) {
+			known.said = confirmed
 		}
 		r.leaders[s.GetShard()] = leader{node: named, term: s.GetTerm(), said: known.said}
 	}

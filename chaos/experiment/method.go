@@ -47,7 +47,9 @@ func (e *evidence) doubts() []doubt {
 	}
 	plan := e.scenario.Plan()
 	if len(plan) == 0 {
-		m.watched()
+		if onlyWatches(e.scenario) {
+			m.watched()
+		}
 		return m.doubts
 	}
 	began, ended := m.steady(plan)
@@ -64,6 +66,9 @@ func (e *evidence) doubts() []doubt {
 	}
 	return m.doubts
 }
+
+// onlyWatches reports whether a scenario leaves the faults to somebody else.
+func onlyWatches(s *scenario.Scenario) bool { return s != nil && len(s.Method) == 0 && s.Length > 0 }
 
 // watched checks a run that injected nothing itself.
 func (m *method) watched() {

@@ -54,12 +54,11 @@ func (r *run) startPlayers(ctx context.Context) <-chan error {
 	return done
 }
 
-// openPlayers spreads the scenario's players over all shards. That needs surplus funded
-// wallets, which a run must not leave behind in an existing cluster.
+// openPlayers spreads the scenario's players over all shards.
 func (r *run) openPlayers(ctx context.Context, group uint64) ([]load.Seat, error) {
 	s := r.cfg.Scenario
-	if !r.own {
-		return r.openWallets(ctx, fmt.Sprint(group), s.Load.Players, 1, nil)
+	if in := r.existing(); in != nil {
+		return in.openPlayers(ctx, group)
 	}
 	seats, err := r.openBrand(ctx, group, r.casino)
 	if err != nil || r.casino == nil || !s.Load.Jackpots {

@@ -76,6 +76,9 @@ func (r *Result) measureFaults() {
 			if next := slices.IndexFunc(later, func(e Event) bool { return e.Kind == EventInject }); next >= 0 {
 				measured.until = max(later[next].AtNS, healed[e.ID])
 			}
+			if len(r.Faults) == 0 && onlyWatches(r.Played) {
+				measured.from = steady // a run that only watches may have missed an earlier fault
+			}
 			o := Outage{
 				ID: e.ID, Fault: e.Fault, Nodes: e.Nodes, AtSeconds: time.Duration(e.AtNS - t.BeganNS).Seconds(), Seconds: lasted.length().Seconds(),
 				AckedDuring: acknowledgedWithin(r.Records, period{e.AtNS + int64(settleTime), lasted.until}, 0),

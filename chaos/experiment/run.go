@@ -263,9 +263,10 @@ func (r *run) play(ctx context.Context) error {
 	err := <-done
 	r.banking.Wait()
 	stopLooking()
+	lastLook := time.Now()
 	watching.Wait()
 	r.potWatchers.Wait()
-	r.orphans()
+	r.orphans(lastLook)
 	r.ended()
 	if err != nil {
 		// Record the error in the timeline, because the history shows only that a
@@ -285,8 +286,7 @@ func (r *run) ended() {
 }
 
 // orphans records the shards that have no leader at the end of the run.
-func (r *run) orphans() {
-	now := time.Now()
+func (r *run) orphans(now time.Time) {
 	r.mu.Lock()
 	var events []Event
 	for shard, l := range r.leaders {

@@ -25,7 +25,7 @@ func (r *run) faults(ctx context.Context) {
 	} else if r.cfg.Scenario.BlastRadius.AwaitReturn {
 		length += r.inTurn(ctx, abort, began)
 	} else {
-		work.Go(func() { r.onSchedule(ctx, began) })
+		work.Go(func() { r.onSchedule(ctx, began, r.cfg.Scenario.Plan(), 1) })
 	}
 	wait.For(ctx, time.Until(began.Add(length)))
 	abort(nil)
@@ -33,12 +33,12 @@ func (r *run) faults(ctx context.Context) {
 }
 
 // onSchedule injects each fault at its time, and returns when all have ended.
-func (r *run) onSchedule(ctx context.Context, began time.Time) {
+func (r *run) onSchedule(ctx context.Context, began time.Time, plan []scenario.Injection, firstID int) {
 	var work sync.WaitGroup
-	for id, i := range r.cfg.Scenario.Plan() {
+	for n, i := range plan {
 		work.Go(func() {
 			if wait.For(ctx, time.Until(began.Add(i.At-i.Ahead()))) {
-				r.fault(ctx, id+1, i, began.Add(i.At))
+				r.fault(ctx, firstID+n, i, began.Add(i.At))
 			}
 		})
 	}
