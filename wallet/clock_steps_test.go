@@ -212,3 +212,15 @@ func TestClockSteps_NeedVersion10(t *testing.T) {
 		t.Errorf("%d ms of shard time have passed, want 900", passedMS)
 	}
 }
+
+// A new leader cannot tell a step forward from downtime, and must not add the old lead to it.
+func TestClockSteps_UndoneDuringAFailover(t *testing.T) {
+	w := newSteppedWorld(t, wallet.Version)
+	w.step(-5 * oneMinuteMS)
+	w.wait(20_000)
+	w.sinceMS = 0
+	w.step(5 * oneMinuteMS)
+	if w.wait(1000); w.s.Head().TimeMS != w.nowMS || w.s.ClockMS() != w.nowMS {
+		t.Errorf("shard time is %d ms ahead, and dates are %d ms ahead", w.s.Head().TimeMS-w.nowMS, w.s.ClockMS()-w.nowMS)
+	}
+}

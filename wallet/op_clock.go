@@ -99,6 +99,10 @@ func (s *Shard) agree(readings []int64, reason string) *Result {
 		s.nowMS, s.setBackMS, s.steps = agreed, agreed, s.steps.before(agreed)
 	} else if s.version >= versionClockSteps {
 		s.steps.rejectedMS = rejectedMS
+		if !measured && agreed > s.nowMS-clockStepMS {
+			// The clocks have reached shard time, through downtime or a step that nobody measured.
+			s.steps.slewUntilMS = min(s.steps.slewUntilMS, s.nowMS)
+		}
 		s.noteStep(agreed, forwardMS)
 	}
 	s.advanceTo(agreed)
