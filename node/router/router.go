@@ -42,6 +42,8 @@ const (
 	callTimeout    = 5 * time.Second
 	// attemptRoundTrips extends an attempt for the call, its commit and a retransmission.
 	attemptRoundTrips = 3
+	// fanOutRoundTrips lets a call that waits for other shards finish its second attempt.
+	fanOutRoundTrips = 15
 )
 
 // Local handles calls for a shard of which this node has a replica.
@@ -168,7 +170,11 @@ func (r *Router) target(shard Shard, hint string, s *search) (node string, local
 
 // Call sends a call to the leader of a shard and stores the response in res.
 func (r *Router) Call(ctx context.Context, shard Shard, procedure string, call leader.Call, res proto.Message) error {
-	ctx, release := wait.AtMost(ctx, callTimeout)
+	timeout := callTimeout
+	if leader.FansOut(procedure) {
+		timeout = min(max(timeout, fanOutRoundTrips*r.farthestRTT(shard)), 2*callTimeout)
+	}
+	ctx, release := wait.AtMost(ctx, timeout)
 	defer release()
 	var unknown error
 	var search search
@@ -228,14 +234,22 @@ func (r *Router) timeoutOf(shard Shard, procedure string, isRetry bool) time.Dur
 	if leader.Searches(procedure) || isRetry && leader.FansOut(procedure) {
 		return callTimeout
 	}
-	timeout := attemptTimeout
-	if r.cfg.RTT != nil && (isRetry || leader.FansOut(procedure)) {
-		for _, voter := range shard.Voters { // a leader can be near, and yet far from its quorum
+	if isRetry || leader.FansOut(procedure) {
+		return max(attemptTimeout, attemptRoundTrips*r.farthestRTT(shard))
+	}
+	return attemptTimeout
+}
+
+// farthestRTT returns the longest round trip to a shard's voters. Its leader can be near, and yet
+// far from its quorum.
+func (r *Router) farthestRTT(shard Shard) (farthest time.Duration) {
+	if r.cfg.RTT != nil {
+		for _, voter := range shard.Voters {
 			rtt, _ := r.cfg.RTT(voter)
-			timeout = max(timeout, attemptRoundTrips*rtt)
+			farthest = max(farthest, rtt)
 		}
 	}
-	return timeout
+	return farthest
 }
 
 func (r *Router) attempt(ctx context.Context, node string, local Local, leaderCtx context.Context, timeout time.Duration, shard Shard, procedure string, call leader.Call, res proto.Message) error {
