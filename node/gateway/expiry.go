@@ -19,9 +19,6 @@ const (
 	// inFlightTime is how much later in shard time a request can commit that was admitted
 	// at the last moment. It covers the router's timeout and the difference between clocks.
 	inFlightTime = 10 * time.Second
-	// playerTokenBackdate is how far the clocks can be set back without interrupting players. It
-	// covers a clock that was set to any time zone's local time.
-	playerTokenBackdate = 24 * time.Hour
 )
 
 // expiry describes a caller's expired token or signature.

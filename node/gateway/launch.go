@@ -234,7 +234,7 @@ func (l launches) grantAccess(ctx context.Context, key string) (*edgereelv1.Game
 	start := now.Truncate(time.Second)
 	ttl := min(launchedTokenTTL, time.UnixMilli(launch.EndsAtMS).Sub(start))
 	launch.Code, launch.OrderMS = 0, 0
-	issuer.Now, issuer.Backdate = func() time.Time { return start }, playerTokenBackdate
+	issuer.Now = func() time.Time { return start }
 	text, err := issuer.Launched(claims.Operator, launch, claims.Generation, ttl)
 	if err != nil {
 		return nil, fmt.Errorf("sign a player token: %w", err)

@@ -159,9 +159,7 @@ func (o *operators) IssuePlayerToken(ctx context.Context, req *edgereelv1.IssueP
 		return nil, err
 	}
 	ttl := time.Duration(req.GetTtlSeconds()) * time.Second
-	backdated := *issuer
-	backdated.Backdate = playerTokenBackdate
-	text, err := backdated.SeamlessPlayerBy(ClaimsOf(ctx), req.GetPlayer(), req.GetWallet(), found.GetTokenGeneration(), sealed, ttl)
+	text, err := issuer.SeamlessPlayerBy(ClaimsOf(ctx), req.GetPlayer(), req.GetWallet(), found.GetTokenGeneration(), sealed, ttl)
 	if err != nil {
 		return nil, fmt.Errorf("sign a player token: %w", err)
 	}

@@ -356,11 +356,17 @@ func (c *Cluster) Roots() *x509.CertPool {
 	return pool
 }
 
+// TokenBackdate is how far the clocks can be set back without invalidating a new token. It covers
+// a clock that was set to any time zone's local time.
+const TokenBackdate = 24 * time.Hour
+
 // Tokens returns an issuer for operator and player tokens.
 func (c *Cluster) Tokens() (token.Issuer, error) {
 	keys, err := seeds.LoadTokens(c.Keys().Tokens)
 	if err != nil {
 		return token.Issuer{}, err
 	}
-	return keys.Issuer(c.plan.Cluster, nil)
+	issuer, err := keys.Issuer(c.plan.Cluster, nil)
+	issuer.Backdate = TokenBackdate
+	return issuer, err
 }
