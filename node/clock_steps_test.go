@@ -51,6 +51,8 @@ func TestClocksCorrected(t *testing.T) {
 				c.revive(i)
 			}
 			c.checkAfter(2 * clustertime.Interval)
+			// A demo lives in its leader's memory, so it would not survive this transfer.
+			c.until("leadership at home", func() (any, bool) { return c.nodes[0].Group(1).Leader(), c.nodes[0].Group(1).Leads() })
 		}},
 		"one by one, with a region down": {5 * time.Minute, func(c *steppedCluster) {
 			dead := c.killLeader()
@@ -124,6 +126,7 @@ func (c *steppedCluster) seatPlayers() {
 		c.setPools(brand, certainGold())
 	}
 	c.launched, c.seamless, c.demo = c.newPlayer("acme", "eu-west", tableGame), c.newPlayer("lumen", "eu-west", tableGame), &potPlayer{c: c.potCluster}
+	c.demo.name = "the demo"
 	for range 18 { // the wallet forgets a code that expires after the next ones
 		c.launched.token = c.launch("real").GetToken()
 		<-time.After(100 * time.Millisecond) // at most 16 codes may expire in the same second
@@ -160,7 +163,7 @@ func (c *steppedCluster) playTwice(p *potPlayer) (res *edgereelv1.PlayResponse) 
 	var sent [2]time.Time
 	for i := range sent {
 		req := p.next()
-		c.until("a round", func() (any, bool) {
+		c.until("a round of "+p.name, func() (any, bool) {
 			var err error
 			sent[i] = time.Now()
 			res, err = p.plays().Play(c.Context(), req)
