@@ -177,6 +177,29 @@ func TestClockSteps_ShortenNothing(t *testing.T) {
 	}
 }
 
+// One of a player's wallets last played before a step forward, and the other after it.
+func TestClockSteps_SiblingsCountNoSkippedTime(t *testing.T) {
+	w, euros := newSteppedWorld(t, wallet.Version), walletID(1)
+	other := w.open(2, 1000)
+	w.must(w.limitOp(euros, wallet.SessionTime, 10*oneMinuteMS))
+	w.loseStake(euros, 10, "")
+	w.must(w.tell(other, euros))
+	w.wait(oneMinuteMS)
+	w.step(20 * oneMinuteMS)
+	w.wait(oneMinuteMS)
+	w.loseStake(other, 10, "")
+	w.must(w.tell(other, euros))
+	w.must(w.tell(euros, other))
+	for _, id := range []wallet.ID{euros, other} {
+		if v, _ := w.s.View(id); v.Reality.ElapsedMS != 2*oneMinuteMS {
+			t.Errorf("wallet %s has counted %d ms in two minutes", id, v.Reality.ElapsedMS)
+		}
+	}
+	w.loseStake(euros, 10, "")
+	w.wait(8*oneMinuteMS + 1)
+	w.loseStake(euros, 10, wallet.CodeTimeLimit)
+}
+
 func TestClockSteps_ADayBeginsOnce(t *testing.T) {
 	w, id := newSteppedWorld(t, wallet.Version), walletID(1)
 	w.must(w.limitOp(id, wallet.DailyLoss, 100))

@@ -157,14 +157,16 @@ func (s *Shard) learn(a *account, theirs *SharedLimits) {
 }
 
 func (s *Shard) joinSitting(a *account, startedMS, playedMS int64) {
-	c := s.realityCheck(a)
+	c, elapsedMS := s.realityCheck(a), playedMS-startedMS
 	if c.Valid {
 		ownMS := s.nowMS - s.age(a.sitting.lastMS)
-		startedMS, playedMS = min(startedMS, ownMS-a.sitting.elapsedMS), max(playedMS, ownMS)
+		// The sitting with the earlier last step has gone on until the other's, except in skipped time.
+		laterMS := s.steps.afterSkips(ownMS) - s.steps.afterSkips(playedMS)
+		elapsedMS, playedMS = max(elapsedMS+max(laterMS, 0), a.sitting.elapsedMS+max(-laterMS, 0)), max(playedMS, ownMS)
 	} else if a.sharesTime() {
 		a.lastBeforeBreak = a.lastSession
 	}
-	a.sitting = sitting{lastMS: playedMS, elapsedMS: playedMS - startedMS, netMinor: c.NetMinor}
+	a.sitting = sitting{lastMS: playedMS, elapsedMS: elapsedMS, netMinor: c.NetMinor}
 }
 
 func (a *account) packSiblings(w *writer) {
