@@ -170,7 +170,11 @@ func operatorDetails(o *wallet.Operator) map[string]string {
 func addBlocks(e *edgereelv1.FeedEvent, o *wallet.Block) {
 	blocked, untilMS := o.Blocked, int64(0)
 	if o.Copy != nil {
-		blocked, untilMS = o.Copy.Blocked(e.GetTimeMs()), expiryMS(*o.Copy)
+		atMS := e.GetTimeMs()
+		if o.Blocked != 0 && o.Change != nil && o.Change.UntilMS != 0 {
+			atMS = min(atMS, o.Change.UntilMS-1) // shard time can be ahead of the clocks, which blocks follow
+		}
+		blocked, untilMS = o.Copy.Blocked(atMS), expiryMS(*o.Copy)
 	}
 	e.Details = map[string]string{
 		"blocks_play":     strconv.FormatBool(blocked&wallet.BlockedPlay != 0),

@@ -260,6 +260,7 @@ func TestEvent_PlayerProtection(t *testing.T) {
 		"a time-out":                  {&wallet.Block{Blocked: wallet.BlockedPlay, Copy: &wallet.BlockRecords{timeOut}}, "block", "until_ms", "2000"},
 		"a block that must be lifted": {&wallet.Block{Blocked: wallet.BlockedPlay, Copy: &wallet.BlockRecords{exclusion, timeOut}}, "block", "until_ms", ""},
 		"a self-exclusion remains":    {&wallet.Block{Copy: &wallet.BlockRecords{exclusion}}, "block", "blocks_deposit", "true"},
+		"shard time is ahead":         {&wallet.Block{Blocked: wallet.BlockedPlay, Change: &wallet.BlockChange{UntilMS: ended.UntilMS}, Copy: &wallet.BlockRecords{ended}}, "block", "blocks_play", "true"},
 		"no block remains":            {&wallet.Block{Copy: &wallet.BlockRecords{ended}}, "unblock", "until_ms", ""},
 		"an unblock of version 5":     {&wallet.Block{}, "unblock", "blocks_play", "false"},
 		"limits that a restore keeps": {&wallet.SetLimits{Restored: limits}, "set_limits", "daily_loss", "700"},
