@@ -69,10 +69,7 @@ func New(cfg Config) (*Telemetry, error) {
 		return nil, err
 	}
 	kept := &recent{}
-	provider, err := newProvider(cfg, log, kept)
-	if err != nil {
-		return nil, err
-	}
+	provider := newProvider(cfg, log, kept)
 	registry := prometheus.NewRegistry()
 	metrics, err := newMetrics(registry, cfg)
 	if err != nil {

@@ -3,7 +3,6 @@ package telemetry
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"log/slog"
 	"net/url"
 	"os"
@@ -25,7 +24,7 @@ const exportWarningInterval = time.Minute
 
 // newProvider returns a tracer provider. Its spans have IDs even without an exporter,
 // so that logs can be correlated across nodes.
-func newProvider(cfg Config, log *slog.Logger, kept *recent) (*sdktrace.TracerProvider, error) {
+func newProvider(cfg Config, log *slog.Logger, kept *recent) *sdktrace.TracerProvider {
 	if cfg.OwnsProcess {
 		logSDKErrors(log, rate.NewLimiter(rate.Inf, 0))
 		defer logSDKErrors(log, rate.NewLimiter(rate.Every(exportWarningInterval), 1)) // after those about settings
@@ -37,9 +36,10 @@ func newProvider(cfg Config, log *slog.Logger, kept *recent) (*sdktrace.TracerPr
 			options = append(options, otlptracehttp.WithEndpointURL(tracesURL(cfg.OTLPEndpoint)))
 		}
 		// This does not connect, so an unreachable collector cannot prevent startup.
-		var err error
-		if exporter, err = otlptracehttp.New(context.Background(), options...); err != nil {
-			return nil, fmt.Errorf("make trace exporter: %w", err)
+		if otlp, err := otlptracehttp.New(context.Background(), options...); err != nil {
+			log.Warn("no traces are sent; check the endpoint and the OTEL_* variables", "error", err)
+		} else {
+			exporter = otlp
 		}
 	}
 	options := []sdktrace.TracerProviderOption{sdktrace.WithSyncer(kept), sdktrace.WithResource(cfg.resource())}
@@ -51,12 +51,12 @@ func newProvider(cfg Config, log *slog.Logger, kept *recent) (*sdktrace.TracerPr
 	case exporter == nil:
 		ratio = 0
 	case ratio == 0 && cfg.variable("OTEL_TRACES_SAMPLER") != "":
-		return sdktrace.NewTracerProvider(options...), nil // which reads that variable
+		return sdktrace.NewTracerProvider(options...) // which reads that variable
 	case ratio == 0 && cfg.OwnsProcess:
 		ratio = 1
 	}
 	sampler := sdktrace.ParentBased(watchedSampler{sdktrace.TraceIDRatioBased(ratio), kept})
-	return sdktrace.NewTracerProvider(append(options, sdktrace.WithSampler(sampler))...), nil
+	return sdktrace.NewTracerProvider(append(options, sdktrace.WithSampler(sampler))...)
 }
 
 // variable returns an environment variable in lower case, if the environment applies.

@@ -2,10 +2,12 @@ package telemetry_test
 
 import (
 	"bytes"
+	"encoding/pem"
 	"io"
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -39,6 +41,7 @@ func TestTraces_StandardVariables(t *testing.T) {
 		"another exporter":       {environment: endpoint + "OTEL_TRACES_EXPORTER=zipkin", warning: "unsupported exporter"},
 		"gRPC":                   {environment: endpoint + "OTEL_EXPORTER_OTLP_PROTOCOL=grpc", path: "/v1/traces", warning: "HTTP port"},
 		"no URL":                 {environment: "OTEL_EXPORTER_OTLP_ENDPOINT=collector.invalid:4318", warning: "not a URL"},
+		"a CA without TLS":       {environment: endpoint + "OTEL_EXPORTER_OTLP_CERTIFICATE=" + writeCertificate(t), warning: "cannot use TLS"},
 		"a failing collector":    {endpoint: "URL/wrong", path: "/wrong", warning: "404"},
 		"a drill's scratch node": {environment: endpoint, ratio: 1, embedded: true},
 	} {
@@ -74,6 +77,16 @@ func TestTraces_StandardVariables(t *testing.T) {
 			}
 		})
 	}
+}
+
+// writeCertificate returns the path of a valid PEM file.
+func writeCertificate(t *testing.T) string {
+	server, path := httptest.NewTLSServer(nil), filepath.Join(t.TempDir(), "ca.pem")
+	defer server.Close()
+	if err := os.WriteFile(path, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw}), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return path
 }
 
 // setOnlyVariables replaces the OTEL_* variables of the environment.
