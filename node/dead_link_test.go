@@ -104,6 +104,19 @@ func TestDeadLink_HealsAsTheThirdVoterFails(t *testing.T) {
 	})
 }
 
+// The clocks now show a time before the voters met, which must not make them look unhealthy.
+func TestDeadLink_AfterTheClocksWereSetBack(t *testing.T) {
+	tier.CI(t)
+	clocks := &steppedCluster{}
+	clocks.setClocks(20*time.Minute, 0, 1, 2)
+	withLinks(t, func(p *pods) { clocks.installClocks(t, p) }, func(c linkCluster) {
+		clocks.setClocks(0, 0, 1, 2)
+		c.cut(0, 2)
+		<-time.After(handoverBound)
+		c.wantNoLeaderAt(0, 2)
+	})
+}
+
 func TestDeadLink_LostRegionIsNone(t *testing.T) {
 	tier.CI(t)
 	withLinks(t, threeRegions, func(c linkCluster) {

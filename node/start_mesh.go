@@ -156,7 +156,7 @@ func (n *Node) startMembership() error {
 	}
 	started, err := membership.New(membership.Config{
 		Node: n.cfg.Node, Region: n.cfg.Region, Roles: roles, Mesh: self.Mesh, Public: self.Public, Admin: n.cfg.Addresses.Admin,
-		Build: Build(), Transport: gossip, Join: join, OnChange: n.memberChanged, ProbeInterval: n.opts.MeshIdle / 4, Now: n.now, Logger: n.log,
+		Build: Build(), Transport: gossip, Join: join, OnChange: n.memberChanged, ProbeInterval: n.opts.MeshIdle / 4, Logger: n.log,
 	})
 	if err != nil {
 		return fmt.Errorf("start membership: %w", err)

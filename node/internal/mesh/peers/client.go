@@ -127,7 +127,7 @@ func (p *Client) Healthy(node string) time.Duration {
 	if !ok || m.Short || !p.Up(node) || p.WrongClock != nil && p.WrongClock(node) {
 		return 0
 	}
-	return min(p.Now().Sub(m.Since), p.LinkedFor(node))
+	return min(time.Since(m.Since), p.LinkedFor(node))
 }
 
 // Up reports whether a node is alive and not draining. Such a node counts toward a
