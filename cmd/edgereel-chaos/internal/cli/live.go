@@ -88,6 +88,10 @@ func (c *liveCommand) Run(ctx context.Context, std *streams) error {
 	if c.Confirm == "" {
 		return c.rehearse(ctx, std, cfg, e)
 	}
+	// Ctrl-C also ends a reader such as tee, and the run must still take its money back.
+	brokenPipe := make(chan os.Signal, 1)
+	signal.Notify(brokenPipe, syscall.SIGPIPE)
+	defer signal.Stop(brokenPipe)
 	r, err := experiment.Live(ctx, cfg, e, c.Confirm)
 	switch {
 	case errors.Is(err, context.Canceled):
