@@ -91,13 +91,13 @@ func (b *bank) token(roles ...string) string {
 	return text
 }
 
-// await waits until there are at least count records of a kind with an error code.
-func (b *bank) await(count int, kind, code string) {
+// await waits until there are at least count records of a kind without an error code.
+func (b *bank) await(count int, kind string) {
 	b.Helper()
-	poll.Schedule{Limit: time.Minute, Interval: 20 * time.Millisecond}.Until(b.T, kind+" "+code, func() bool {
+	poll.Schedule{Limit: time.Minute, Interval: 20 * time.Millisecond}.Until(b.T, kind, func() bool {
 		b.mu.Lock()
 		defer b.mu.Unlock()
-		return b.seen[kind+" "+code] >= count
+		return b.seen[kind+" "] >= count
 	})
 }
 
@@ -110,7 +110,7 @@ func (b *bank) run(meanwhile func()) {
 	done := make(chan error, 1)
 	go func() { done <- banking.Run(ctx, b.cfg) }()
 	meanwhile()
-	b.await(20, history.KindRead, "")
+	b.await(20, history.KindRead)
 	stop()
 	b.must(<-done)
 	for _, seat := range b.cfg.Seats {
@@ -126,13 +126,13 @@ func TestRun_PaysBackAfterAnOutage(t *testing.T) {
 		b := newBank(t)
 		b.cfg.Client.Budget = time.Second
 		b.run(func() {
-			b.await(1, history.KindWithdraw, "")
+			b.await(1, history.KindWithdraw)
 			for _, voter := range b.voters[1:] {
 				b.must(voter.Close())
 			}
 			<-time.After(8 * b.cfg.Client.Budget)
 			b.start(b.configs[1:]...)
-			b.await(15, history.KindWithdraw, "")
+			b.await(15, history.KindWithdraw)
 		})
 	})
 }
@@ -145,7 +145,7 @@ func TestRun_OnlyReadsIfItCannotWithdraw(t *testing.T) {
 		b.must(err)
 		for role, code := range map[string]string{"operator": "second_approver_required", "auditor": "wrong_role"} {
 			b.cfg.OperatorToken = b.token(role)
-			b.run(func() { b.await(60, history.KindRead, "") })
+			b.run(func() { b.await(60, history.KindRead) })
 			if b.seen["withdraw "+code] != len(b.cfg.Payable) || b.seen["deposit "] != 0 {
 				t.Errorf("each cashier should stop at %s: %v", code, b.seen)
 			}
