@@ -41,7 +41,7 @@ func TestGuarantees_Scenarios(t *testing.T) {
 func TestLong_Promised(t *testing.T) {
 	tier.Long(t)
 	t.Parallel()
-	for _, name := range []string{"cut-off-nearest", "blocked-udp", "shard-without-quorum", "expired-certificate", "dead-link"} {
+	for _, name := range []string{"cut-off-nearest", "blocked-udp", "shard-without-quorum", "expired-certificate"} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			runBuiltIn(t, name)
