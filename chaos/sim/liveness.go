@@ -37,7 +37,8 @@ type visitors struct {
 }
 
 // callLimit is the time in which a call must succeed, with its retries, while a quorum can talk.
-func (c *Cluster) callLimit() time.Duration { return 20*time.Second + 6*c.cfg.Heartbeat }
+// It is 20 of the health polls that find a dead link, which ClusterConfig.Heartbeat slows down.
+func (c *Cluster) callLimit() time.Duration { return 20 * max(time.Second, 2*c.cfg.Heartbeat) }
 
 // createVisitorBrand does nothing if the brand exists.
 func (c *Cluster) createVisitorBrand(ctx context.Context) (err error) {
