@@ -247,3 +247,13 @@ func TestClockSteps_UndoneDuringAFailover(t *testing.T) {
 		t.Errorf("shard time is %d ms ahead, and dates are %d ms ahead", w.s.Head().TimeMS-w.nowMS, w.s.ClockMS()-w.nowMS)
 	}
 }
+
+func TestClockSteps_FailoverAtTheEndOfSlewing(t *testing.T) {
+	w := newSteppedWorld(t, wallet.Version)
+	w.step(-2000)
+	w.wait(11_000) // shard time is now 900 ms ahead
+	w.sinceMS = 0
+	if w.step(0); w.s.ClockMS() != w.nowMS {
+		t.Errorf("dates are %d ms ahead, so a block would end early", w.s.ClockMS()-w.nowMS)
+	}
+}

@@ -100,8 +100,9 @@ func (s *Shard) agree(readings []int64, reason string) *Result {
 	} else if s.version >= versionClockSteps {
 		s.steps.rejectedMS = rejectedMS
 		if !measured && agreed > s.nowMS-clockStepMS {
-			// The clocks have reached shard time, through downtime or a step that nobody measured.
-			s.steps.slewUntilMS = min(s.steps.slewUntilMS, s.nowMS)
+			// The clocks have come close to shard time, through downtime or a step that nobody
+			// measured. Only the difference that remains is slewed.
+			s.steps.slewUntilMS = min(s.steps.slewUntilMS, s.nowMS+(slewDivisor-1)*max(s.nowMS-agreed, 0))
 		}
 		s.noteStep(agreed, forwardMS)
 	}
