@@ -389,8 +389,8 @@ func (l *lane) letGo() {
 
 // retire moves the current stream to l.old, where it finishes its pending requests.
 func (l *lane) retire() {
-	if l.stream.Draining() {
-		l.drained = l.now().Add(drainedFor)
+	if l.stream.Draining() { // the node may have restarted since, if no call has needed this stream
+		l.drained = l.now().Add(drainedFor - l.stream.DrainingFor())
 	}
 	kept := l.old[:0]
 	for _, stream := range l.old {

@@ -1,6 +1,7 @@
 package client_test
 
 import (
+	"errors"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -75,6 +76,34 @@ func drainUnderLoad(t *testing.T, way client.Stream) {
 	if asked["eu"] == 0 || asked["us"] == 0 || asked["eu"]+asked["us"] != players*steps || eu.streams.Stats() != (play.ServerStats{}) {
 		t.Errorf("asked %v, %d refused, %d attempts, left %+v", asked, refused.Load(), attempts.Load(), eu.streams.Stats())
 	}
+}
+
+// In a rolling restart, a call can need a node whose goaway the client has not looked at yet.
+func TestStream_OldGoawayDelaysNoCall(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newBank(nil)
+		cfg, n := overStreams(t, b)
+		cfg.Nodes, cfg.WarmEvery = cfg.Nodes[:1], -1
+		c, err := client.New(t.Context(), cfg)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer c.Close()
+		player, s := c.Player("token", "w"), n.(*simulated)
+		_, err = player.Play(t.Context(), step(1))
+		if err = errors.Join(err, s.nodes["eu"].streams.Shutdown(t.Context()), s.nodes["eu"].stop()); err != nil {
+			t.Fatal(err)
+		}
+		socket, err := s.net.ListenPacket("eu", 1)
+		if err != nil {
+			t.Fatal(err)
+		}
+		*s.nodes["eu"] = *listen(t, &branch{bank: b, node: "eu"}, issue(t, s.authority, "eu", cfg.Nodes[0].Region), socket, nil)
+		pass(5 * time.Second)
+		if _, err := player.Play(t.Context(), step(2)); err != nil || player.Stats().Attempts != 2 {
+			t.Errorf("two steps took %d attempts: %v", player.Stats().Attempts, err)
+		}
+	})
 }
 
 // TestStream_ManyPlayersShareOne: all players of a client use one stream to a

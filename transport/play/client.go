@@ -109,7 +109,7 @@ type Client struct {
 	turn        int
 	isAway      bool
 	finished    bool
-	toldToLeave bool
+	toldAt      time.Time // when a goaway frame arrived, or zero
 	reason      Reason
 	cause       error // why the stream is over
 }
@@ -200,7 +200,15 @@ func (c *Client) Retire() bool {
 func (c *Client) Draining() bool {
 	c.out.mu.Lock()
 	defer c.out.mu.Unlock()
-	return c.toldToLeave && c.reason == ReasonDraining
+	return !c.toldAt.IsZero() && c.reason == ReasonDraining
+}
+
+// DrainingFor returns how long ago the node announced that it is shutting down. The result is
+// meaningless unless [Client.Draining] is true.
+func (c *Client) DrainingFor() time.Duration {
+	c.out.mu.Lock()
+	defer c.out.mu.Unlock()
+	return time.Since(c.toldAt)
 }
 
 // MaxRequestBytes returns the largest body the node reads.
@@ -435,7 +443,7 @@ func (c *Client) goaway(payload []byte) error {
 	}
 	c.out.mu.Lock()
 	defer c.out.mu.Unlock()
-	c.toldToLeave, c.reason = true, reason
+	c.toldAt, c.reason = time.Now(), reason
 	c.setAway()
 	c.leave()
 	return nil
