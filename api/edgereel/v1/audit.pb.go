@@ -2404,7 +2404,9 @@ type Member struct {
 	Version     string `protobuf:"bytes,10,opt,name=version,proto3" json:"version,omitempty"`
 	// The node takes no new players and leads nothing until it is restarted.
 	// Absent if the responding node runs v0.2.0 or older.
-	Draining      *bool `protobuf:"varint,11,opt,name=draining,proto3,oneof" json:"draining,omitempty"`
+	Draining *bool `protobuf:"varint,11,opt,name=draining,proto3,oneof" json:"draining,omitempty"`
+	// Empty if the region is in no area.
+	Area          string `protobuf:"bytes,12,opt,name=area,proto3" json:"area,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2514,6 +2516,13 @@ func (x *Member) GetDraining() bool {
 		return *x.Draining
 	}
 	return false
+}
+
+func (x *Member) GetArea() string {
+	if x != nil {
+		return x.Area
+	}
+	return ""
 }
 
 type ShardStatus struct {
@@ -2933,7 +2942,7 @@ const file_edgereel_v1_audit_proto_rawDesc = "" +
 	"\x06voters\x18\x01 \x03(\tR\x06voters\x12\x16\n" +
 	"\x06leader\x18\x02 \x01(\tR\x06leader\x12!\n" +
 	"\fregistry_seq\x18\x03 \x01(\x04R\vregistrySeq\x120\n" +
-	"\x06health\x18\x04 \x01(\v2\x18.edgereel.v1.GroupHealthR\x06health\"\xc9\x02\n" +
+	"\x06health\x18\x04 \x01(\v2\x18.edgereel.v1.GroupHealthR\x06health\"\xdd\x02\n" +
 	"\x06Member\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x16\n" +
 	"\x06region\x18\x02 \x01(\tR\x06region\x12\x14\n" +
@@ -2947,7 +2956,8 @@ const file_edgereel_v1_audit_proto_rawDesc = "" +
 	"\rround_trip_us\x18\t \x01(\rR\vroundTripUs\x12\x18\n" +
 	"\aversion\x18\n" +
 	" \x01(\tR\aversion\x12\x1f\n" +
-	"\bdraining\x18\v \x01(\bH\x00R\bdraining\x88\x01\x01B\v\n" +
+	"\bdraining\x18\v \x01(\bH\x00R\bdraining\x88\x01\x01\x12\x12\n" +
+	"\x04area\x18\f \x01(\tR\x04areaB\v\n" +
 	"\t_draining\"\x96\x04\n" +
 	"\vShardStatus\x12\x14\n" +
 	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x1f\n" +

@@ -55,7 +55,9 @@ type Brand struct {
 	JackpotsHeld bool           `protobuf:"varint,33,opt,name=jackpots_held,json=jackpotsHeld,proto3" json:"jackpots_held,omitempty"`
 	Jackpots     []*JackpotPool `protobuf:"bytes,34,rep,name=jackpots,proto3" json:"jackpots,omitempty"`
 	// The tags of the operator's language files.
-	Languages     []string `protobuf:"bytes,35,rep,name=languages,proto3" json:"languages,omitempty"`
+	Languages []string `protobuf:"bytes,35,rep,name=languages,proto3" json:"languages,omitempty"`
+	// The area that holds the operator's player directory, if it was created in one.
+	Area          string `protobuf:"bytes,36,opt,name=area,proto3" json:"area,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -221,6 +223,13 @@ func (x *Brand) GetLanguages() []string {
 		return x.Languages
 	}
 	return nil
+}
+
+func (x *Brand) GetArea() string {
+	if x != nil {
+		return x.Area
+	}
+	return ""
 }
 
 // BrandCurrency is an added currency, or an ISO 4217 currency with its own range of stakes.
@@ -704,8 +713,11 @@ type SetBrandRequest struct {
 	LanguageJson *string `protobuf:"bytes,35,opt,name=language_json,json=languageJson,proto3,oneof" json:"language_json,omitempty"`
 	// The tag of a language file to remove.
 	RemoveLanguage *string `protobuf:"bytes,36,opt,name=remove_language,json=removeLanguage,proto3,oneof" json:"remove_language,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The area that holds the operator's player directory. A cluster with areas requires it together
+	// with create, and it never changes.
+	Area          string `protobuf:"bytes,37,opt,name=area,proto3" json:"area,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SetBrandRequest) Reset() {
@@ -888,6 +900,13 @@ func (x *SetBrandRequest) GetLanguageJson() string {
 func (x *SetBrandRequest) GetRemoveLanguage() string {
 	if x != nil && x.RemoveLanguage != nil {
 		return *x.RemoveLanguage
+	}
+	return ""
+}
+
+func (x *SetBrandRequest) GetArea() string {
+	if x != nil {
+		return x.Area
 	}
 	return ""
 }
@@ -1418,7 +1437,7 @@ var File_edgereel_v1_brand_proto protoreflect.FileDescriptor
 
 const file_edgereel_v1_brand_proto_rawDesc = "" +
 	"\n" +
-	"\x17edgereel/v1/brand.proto\x12\vedgereel.v1\x1a\x18edgereel/v1/common.proto\x1a\x19edgereel/v1/jackpot.proto\"\x86\x06\n" +
+	"\x17edgereel/v1/brand.proto\x12\vedgereel.v1\x1a\x18edgereel/v1/common.proto\x1a\x19edgereel/v1/jackpot.proto\"\x9a\x06\n" +
 	"\x05Brand\x12\x1a\n" +
 	"\boperator\x18\x01 \x01(\tR\boperator\x12\x1a\n" +
 	"\brevision\x18\x02 \x01(\x04R\brevision\x12\"\n" +
@@ -1443,7 +1462,8 @@ const file_edgereel_v1_brand_proto_rawDesc = "" +
 	"outboxHeld\x12#\n" +
 	"\rjackpots_held\x18! \x01(\bR\fjackpotsHeld\x124\n" +
 	"\bjackpots\x18\" \x03(\v2\x18.edgereel.v1.JackpotPoolR\bjackpots\x12\x1c\n" +
-	"\tlanguages\x18# \x03(\tR\tlanguages\"\xa9\x01\n" +
+	"\tlanguages\x18# \x03(\tR\tlanguages\x12\x12\n" +
+	"\x04area\x18$ \x01(\tR\x04area\"\xa9\x01\n" +
 	"\rBrandCurrency\x12\x1a\n" +
 	"\bcurrency\x18\x01 \x01(\tR\bcurrency\x12\x1f\n" +
 	"\bexponent\x18\x02 \x01(\rH\x00R\bexponent\x88\x01\x01\x12&\n" +
@@ -1476,7 +1496,7 @@ const file_edgereel_v1_brand_proto_rawDesc = "" +
 	"\x0eRoundCostLimit\x12\x1a\n" +
 	"\bcurrency\x18\x01 \x01(\tR\bcurrency\x12/\n" +
 	"\x14max_round_cost_minor\x18\x02 \x01(\x03R\x11maxRoundCostMinor\x125\n" +
-	"\x17higher_round_cost_minor\x18\x03 \x01(\x03R\x14higherRoundCostMinor\"\xdf\b\n" +
+	"\x17higher_round_cost_minor\x18\x03 \x01(\x03R\x14higherRoundCostMinor\"\xf3\b\n" +
 	"\x0fSetBrandRequest\x12\x1a\n" +
 	"\boperator\x18\x01 \x01(\tR\boperator\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12$\n" +
@@ -1504,7 +1524,8 @@ const file_edgereel_v1_brand_proto_rawDesc = "" +
 	"\x0fresume_jackpots\x18! \x01(\bR\x0eresumeJackpots\x125\n" +
 	"\bjackpots\x18\" \x01(\v2\x19.edgereel.v1.JackpotPoolsR\bjackpots\x12(\n" +
 	"\rlanguage_json\x18# \x01(\tH\aR\flanguageJson\x88\x01\x01\x12,\n" +
-	"\x0fremove_language\x18$ \x01(\tH\bR\x0eremoveLanguage\x88\x01\x01B\x0e\n" +
+	"\x0fremove_language\x18$ \x01(\tH\bR\x0eremoveLanguage\x88\x01\x01\x12\x12\n" +
+	"\x04area\x18% \x01(\tR\x04areaB\x0e\n" +
 	"\f_if_revisionB\x0f\n" +
 	"\r_jurisdictionB\x0f\n" +
 	"\r_min_cycle_msB\x12\n" +

@@ -34,14 +34,14 @@ type LaunchRequest struct {
 	LobbyUrl string `protobuf:"bytes,5,opt,name=lobby_url,json=lobbyUrl,proto3" json:"lobby_url,omitempty"`
 	// "real" or "demo".
 	Mode string `protobuf:"bytes,6,opt,name=mode,proto3" json:"mode,omitempty"`
-	// The region that runs a demo. The default is any region.
+	// The region that runs a demo. The default is any region of the brand's area.
 	DemoRegion string `protobuf:"bytes,7,opt,name=demo_region,json=demoRegion,proto3" json:"demo_region,omitempty"`
 	// An http or https URL at which the player can deposit. It is optional.
 	CashierUrl string `protobuf:"bytes,8,opt,name=cashier_url,json=cashierUrl,proto3" json:"cashier_url,omitempty"`
 	// The player's token for the casino's wallet. A seamless operator must set it unless the mode
 	// is "demo". The launch then opens the player's wallet if there is none.
 	CasinoToken string `protobuf:"bytes,9,opt,name=casino_token,json=casinoToken,proto3" json:"casino_token,omitempty"`
-	// The home region of a wallet that the launch opens. The default is any region.
+	// The home region of a wallet that the launch opens. The default is any region of the brand's area.
 	HomeRegion    string `protobuf:"bytes,10,opt,name=home_region,json=homeRegion,proto3" json:"home_region,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

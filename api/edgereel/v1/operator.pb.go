@@ -148,7 +148,8 @@ type OpenWalletRequest struct {
 	// leading or trailing spaces.
 	Player   string `protobuf:"bytes,1,opt,name=player,proto3" json:"player,omitempty"`
 	Currency string `protobuf:"bytes,2,opt,name=currency,proto3" json:"currency,omitempty"`
-	// Region whose shard keeps the wallet, e.g. "eu-west".
+	// Region whose shard keeps the wallet, e.g. "eu-west". A brand with an area may omit it, and then
+	// gets any region of that area.
 	HomeRegion    string `protobuf:"bytes,3,opt,name=home_region,json=homeRegion,proto3" json:"home_region,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -165,7 +165,9 @@ type PlacementHost struct {
 	Node   string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
 	Region string                 `protobuf:"bytes,2,opt,name=region,proto3" json:"region,omitempty"`
 	// A drained host is given no shards.
-	Drained       bool `protobuf:"varint,3,opt,name=drained,proto3" json:"drained,omitempty"`
+	Drained bool `protobuf:"varint,3,opt,name=drained,proto3" json:"drained,omitempty"`
+	// Empty if the region is in no area.
+	Area          string `protobuf:"bytes,4,opt,name=area,proto3" json:"area,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -219,6 +221,13 @@ func (x *PlacementHost) GetDrained() bool {
 		return x.Drained
 	}
 	return false
+}
+
+func (x *PlacementHost) GetArea() string {
+	if x != nil {
+		return x.Area
+	}
+	return ""
 }
 
 // One step of a rebalance.
@@ -312,7 +321,9 @@ type RebalanceGoal struct {
 	// The home region of each shard to add.
 	AddShards []string `protobuf:"bytes,4,rep,name=add_shards,json=addShards,proto3" json:"add_shards,omitempty"`
 	// Voters per group: 3, 5, or 0 to keep the number.
-	Replicas      uint32 `protobuf:"varint,5,opt,name=replicas,proto3" json:"replicas,omitempty"`
+	Replicas uint32 `protobuf:"varint,5,opt,name=replicas,proto3" json:"replicas,omitempty"`
+	// New areas, or more regions for existing ones. Each shard moves into the area of its home.
+	Areas         []*Area `protobuf:"bytes,6,rep,name=areas,proto3" json:"areas,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -382,6 +393,66 @@ func (x *RebalanceGoal) GetReplicas() uint32 {
 	return 0
 }
 
+func (x *RebalanceGoal) GetAreas() []*Area {
+	if x != nil {
+		return x.Areas
+	}
+	return nil
+}
+
+// Area is a set of regions that are near each other.
+type Area struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Regions       []string               `protobuf:"bytes,2,rep,name=regions,proto3" json:"regions,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Area) Reset() {
+	*x = Area{}
+	mi := &file_edgereel_v1_placement_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Area) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Area) ProtoMessage() {}
+
+func (x *Area) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_placement_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Area.ProtoReflect.Descriptor instead.
+func (*Area) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_placement_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *Area) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *Area) GetRegions() []string {
+	if x != nil {
+		return x.Regions
+	}
+	return nil
+}
+
 type ShardHome struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Shard         uint32                 `protobuf:"varint,1,opt,name=shard,proto3" json:"shard,omitempty"`
@@ -392,7 +463,7 @@ type ShardHome struct {
 
 func (x *ShardHome) Reset() {
 	*x = ShardHome{}
-	mi := &file_edgereel_v1_placement_proto_msgTypes[5]
+	mi := &file_edgereel_v1_placement_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -404,7 +475,7 @@ func (x *ShardHome) String() string {
 func (*ShardHome) ProtoMessage() {}
 
 func (x *ShardHome) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_placement_proto_msgTypes[5]
+	mi := &file_edgereel_v1_placement_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -417,7 +488,7 @@ func (x *ShardHome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShardHome.ProtoReflect.Descriptor instead.
 func (*ShardHome) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_placement_proto_rawDescGZIP(), []int{5}
+	return file_edgereel_v1_placement_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ShardHome) GetShard() uint32 {
@@ -449,7 +520,7 @@ type VoterCandidate struct {
 
 func (x *VoterCandidate) Reset() {
 	*x = VoterCandidate{}
-	mi := &file_edgereel_v1_placement_proto_msgTypes[6]
+	mi := &file_edgereel_v1_placement_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -461,7 +532,7 @@ func (x *VoterCandidate) String() string {
 func (*VoterCandidate) ProtoMessage() {}
 
 func (x *VoterCandidate) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_placement_proto_msgTypes[6]
+	mi := &file_edgereel_v1_placement_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -474,7 +545,7 @@ func (x *VoterCandidate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VoterCandidate.ProtoReflect.Descriptor instead.
 func (*VoterCandidate) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_placement_proto_rawDescGZIP(), []int{6}
+	return file_edgereel_v1_placement_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *VoterCandidate) GetNode() string {
@@ -516,7 +587,7 @@ type GetPlacementRequest struct {
 
 func (x *GetPlacementRequest) Reset() {
 	*x = GetPlacementRequest{}
-	mi := &file_edgereel_v1_placement_proto_msgTypes[7]
+	mi := &file_edgereel_v1_placement_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -528,7 +599,7 @@ func (x *GetPlacementRequest) String() string {
 func (*GetPlacementRequest) ProtoMessage() {}
 
 func (x *GetPlacementRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_placement_proto_msgTypes[7]
+	mi := &file_edgereel_v1_placement_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -541,7 +612,7 @@ func (x *GetPlacementRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPlacementRequest.ProtoReflect.Descriptor instead.
 func (*GetPlacementRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_placement_proto_rawDescGZIP(), []int{7}
+	return file_edgereel_v1_placement_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *GetPlacementRequest) GetCandidate() *VoterCandidate {
@@ -569,7 +640,7 @@ type GetPlacementResponse struct {
 
 func (x *GetPlacementResponse) Reset() {
 	*x = GetPlacementResponse{}
-	mi := &file_edgereel_v1_placement_proto_msgTypes[8]
+	mi := &file_edgereel_v1_placement_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -581,7 +652,7 @@ func (x *GetPlacementResponse) String() string {
 func (*GetPlacementResponse) ProtoMessage() {}
 
 func (x *GetPlacementResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_placement_proto_msgTypes[8]
+	mi := &file_edgereel_v1_placement_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -594,7 +665,7 @@ func (x *GetPlacementResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPlacementResponse.ProtoReflect.Descriptor instead.
 func (*GetPlacementResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_placement_proto_rawDescGZIP(), []int{8}
+	return file_edgereel_v1_placement_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *GetPlacementResponse) GetPlacement() *Placement {
@@ -655,7 +726,7 @@ type PlanRebalanceRequest struct {
 
 func (x *PlanRebalanceRequest) Reset() {
 	*x = PlanRebalanceRequest{}
-	mi := &file_edgereel_v1_placement_proto_msgTypes[9]
+	mi := &file_edgereel_v1_placement_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -667,7 +738,7 @@ func (x *PlanRebalanceRequest) String() string {
 func (*PlanRebalanceRequest) ProtoMessage() {}
 
 func (x *PlanRebalanceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_placement_proto_msgTypes[9]
+	mi := &file_edgereel_v1_placement_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -680,7 +751,7 @@ func (x *PlanRebalanceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanRebalanceRequest.ProtoReflect.Descriptor instead.
 func (*PlanRebalanceRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_placement_proto_rawDescGZIP(), []int{9}
+	return file_edgereel_v1_placement_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *PlanRebalanceRequest) GetGoal() *RebalanceGoal {
@@ -702,7 +773,7 @@ type PlanRebalanceResponse struct {
 
 func (x *PlanRebalanceResponse) Reset() {
 	*x = PlanRebalanceResponse{}
-	mi := &file_edgereel_v1_placement_proto_msgTypes[10]
+	mi := &file_edgereel_v1_placement_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -714,7 +785,7 @@ func (x *PlanRebalanceResponse) String() string {
 func (*PlanRebalanceResponse) ProtoMessage() {}
 
 func (x *PlanRebalanceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_placement_proto_msgTypes[10]
+	mi := &file_edgereel_v1_placement_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -727,7 +798,7 @@ func (x *PlanRebalanceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanRebalanceResponse.ProtoReflect.Descriptor instead.
 func (*PlanRebalanceResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_placement_proto_rawDescGZIP(), []int{10}
+	return file_edgereel_v1_placement_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *PlanRebalanceResponse) GetPlanId() string {
@@ -773,7 +844,7 @@ type RebalanceRequest struct {
 
 func (x *RebalanceRequest) Reset() {
 	*x = RebalanceRequest{}
-	mi := &file_edgereel_v1_placement_proto_msgTypes[11]
+	mi := &file_edgereel_v1_placement_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -785,7 +856,7 @@ func (x *RebalanceRequest) String() string {
 func (*RebalanceRequest) ProtoMessage() {}
 
 func (x *RebalanceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_placement_proto_msgTypes[11]
+	mi := &file_edgereel_v1_placement_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -798,7 +869,7 @@ func (x *RebalanceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RebalanceRequest.ProtoReflect.Descriptor instead.
 func (*RebalanceRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_placement_proto_rawDescGZIP(), []int{11}
+	return file_edgereel_v1_placement_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *RebalanceRequest) GetGoal() *RebalanceGoal {
@@ -844,7 +915,7 @@ type RebalanceResponse struct {
 
 func (x *RebalanceResponse) Reset() {
 	*x = RebalanceResponse{}
-	mi := &file_edgereel_v1_placement_proto_msgTypes[12]
+	mi := &file_edgereel_v1_placement_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -856,7 +927,7 @@ func (x *RebalanceResponse) String() string {
 func (*RebalanceResponse) ProtoMessage() {}
 
 func (x *RebalanceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_placement_proto_msgTypes[12]
+	mi := &file_edgereel_v1_placement_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -869,7 +940,7 @@ func (x *RebalanceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RebalanceResponse.ProtoReflect.Descriptor instead.
 func (*RebalanceResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_placement_proto_rawDescGZIP(), []int{12}
+	return file_edgereel_v1_placement_proto_rawDescGZIP(), []int{13}
 }
 
 type CancelRebalanceRequest struct {
@@ -882,7 +953,7 @@ type CancelRebalanceRequest struct {
 
 func (x *CancelRebalanceRequest) Reset() {
 	*x = CancelRebalanceRequest{}
-	mi := &file_edgereel_v1_placement_proto_msgTypes[13]
+	mi := &file_edgereel_v1_placement_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -894,7 +965,7 @@ func (x *CancelRebalanceRequest) String() string {
 func (*CancelRebalanceRequest) ProtoMessage() {}
 
 func (x *CancelRebalanceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_placement_proto_msgTypes[13]
+	mi := &file_edgereel_v1_placement_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -907,7 +978,7 @@ func (x *CancelRebalanceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelRebalanceRequest.ProtoReflect.Descriptor instead.
 func (*CancelRebalanceRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_placement_proto_rawDescGZIP(), []int{13}
+	return file_edgereel_v1_placement_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *CancelRebalanceRequest) GetPerson() string {
@@ -932,7 +1003,7 @@ type CancelRebalanceResponse struct {
 
 func (x *CancelRebalanceResponse) Reset() {
 	*x = CancelRebalanceResponse{}
-	mi := &file_edgereel_v1_placement_proto_msgTypes[14]
+	mi := &file_edgereel_v1_placement_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -944,7 +1015,7 @@ func (x *CancelRebalanceResponse) String() string {
 func (*CancelRebalanceResponse) ProtoMessage() {}
 
 func (x *CancelRebalanceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_placement_proto_msgTypes[14]
+	mi := &file_edgereel_v1_placement_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -957,7 +1028,7 @@ func (x *CancelRebalanceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelRebalanceResponse.ProtoReflect.Descriptor instead.
 func (*CancelRebalanceResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_placement_proto_rawDescGZIP(), []int{14}
+	return file_edgereel_v1_placement_proto_rawDescGZIP(), []int{15}
 }
 
 var File_edgereel_v1_placement_proto protoreflect.FileDescriptor
@@ -975,25 +1046,30 @@ const file_edgereel_v1_placement_proto_rawDesc = "" +
 	"\vhome_region\x18\x02 \x01(\tR\n" +
 	"homeRegion\x12\x16\n" +
 	"\x06voters\x18\x03 \x03(\tR\x06voters\x12\x18\n" +
-	"\ajoining\x18\x04 \x03(\tR\ajoining\"U\n" +
+	"\ajoining\x18\x04 \x03(\tR\ajoining\"i\n" +
 	"\rPlacementHost\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x16\n" +
 	"\x06region\x18\x02 \x01(\tR\x06region\x12\x18\n" +
-	"\adrained\x18\x03 \x01(\bR\adrained\"\x83\x01\n" +
+	"\adrained\x18\x03 \x01(\bR\adrained\x12\x12\n" +
+	"\x04area\x18\x04 \x01(\tR\x04area\"\x83\x01\n" +
 	"\tShardMove\x12\x14\n" +
 	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x12\n" +
 	"\x04from\x18\x02 \x01(\tR\x04from\x12\x0e\n" +
 	"\x02to\x18\x03 \x01(\tR\x02to\x12\x1f\n" +
 	"\vhome_region\x18\x04 \x01(\tR\n" +
 	"homeRegion\x12\x1b\n" +
-	"\tcreate_on\x18\x05 \x03(\tR\bcreateOn\"\xa8\x01\n" +
+	"\tcreate_on\x18\x05 \x03(\tR\bcreateOn\"\xd1\x01\n" +
 	"\rRebalanceGoal\x12\x14\n" +
 	"\x05drain\x18\x01 \x03(\tR\x05drain\x12\x18\n" +
 	"\aundrain\x18\x02 \x03(\tR\aundrain\x12,\n" +
 	"\x05homes\x18\x03 \x03(\v2\x16.edgereel.v1.ShardHomeR\x05homes\x12\x1d\n" +
 	"\n" +
 	"add_shards\x18\x04 \x03(\tR\taddShards\x12\x1a\n" +
-	"\breplicas\x18\x05 \x01(\rR\breplicas\"9\n" +
+	"\breplicas\x18\x05 \x01(\rR\breplicas\x12'\n" +
+	"\x05areas\x18\x06 \x03(\v2\x11.edgereel.v1.AreaR\x05areas\"4\n" +
+	"\x04Area\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
+	"\aregions\x18\x02 \x03(\tR\aregions\"9\n" +
 	"\tShardHome\x12\x14\n" +
 	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x16\n" +
 	"\x06region\x18\x02 \x01(\tR\x06region\"p\n" +
@@ -1050,49 +1126,51 @@ func file_edgereel_v1_placement_proto_rawDescGZIP() []byte {
 	return file_edgereel_v1_placement_proto_rawDescData
 }
 
-var file_edgereel_v1_placement_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
+var file_edgereel_v1_placement_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
 var file_edgereel_v1_placement_proto_goTypes = []any{
 	(*Placement)(nil),               // 0: edgereel.v1.Placement
 	(*ShardPlacement)(nil),          // 1: edgereel.v1.ShardPlacement
 	(*PlacementHost)(nil),           // 2: edgereel.v1.PlacementHost
 	(*ShardMove)(nil),               // 3: edgereel.v1.ShardMove
 	(*RebalanceGoal)(nil),           // 4: edgereel.v1.RebalanceGoal
-	(*ShardHome)(nil),               // 5: edgereel.v1.ShardHome
-	(*VoterCandidate)(nil),          // 6: edgereel.v1.VoterCandidate
-	(*GetPlacementRequest)(nil),     // 7: edgereel.v1.GetPlacementRequest
-	(*GetPlacementResponse)(nil),    // 8: edgereel.v1.GetPlacementResponse
-	(*PlanRebalanceRequest)(nil),    // 9: edgereel.v1.PlanRebalanceRequest
-	(*PlanRebalanceResponse)(nil),   // 10: edgereel.v1.PlanRebalanceResponse
-	(*RebalanceRequest)(nil),        // 11: edgereel.v1.RebalanceRequest
-	(*RebalanceResponse)(nil),       // 12: edgereel.v1.RebalanceResponse
-	(*CancelRebalanceRequest)(nil),  // 13: edgereel.v1.CancelRebalanceRequest
-	(*CancelRebalanceResponse)(nil), // 14: edgereel.v1.CancelRebalanceResponse
+	(*Area)(nil),                    // 5: edgereel.v1.Area
+	(*ShardHome)(nil),               // 6: edgereel.v1.ShardHome
+	(*VoterCandidate)(nil),          // 7: edgereel.v1.VoterCandidate
+	(*GetPlacementRequest)(nil),     // 8: edgereel.v1.GetPlacementRequest
+	(*GetPlacementResponse)(nil),    // 9: edgereel.v1.GetPlacementResponse
+	(*PlanRebalanceRequest)(nil),    // 10: edgereel.v1.PlanRebalanceRequest
+	(*PlanRebalanceResponse)(nil),   // 11: edgereel.v1.PlanRebalanceResponse
+	(*RebalanceRequest)(nil),        // 12: edgereel.v1.RebalanceRequest
+	(*RebalanceResponse)(nil),       // 13: edgereel.v1.RebalanceResponse
+	(*CancelRebalanceRequest)(nil),  // 14: edgereel.v1.CancelRebalanceRequest
+	(*CancelRebalanceResponse)(nil), // 15: edgereel.v1.CancelRebalanceResponse
 }
 var file_edgereel_v1_placement_proto_depIdxs = []int32{
 	1,  // 0: edgereel.v1.Placement.shards:type_name -> edgereel.v1.ShardPlacement
 	2,  // 1: edgereel.v1.Placement.hosts:type_name -> edgereel.v1.PlacementHost
-	5,  // 2: edgereel.v1.RebalanceGoal.homes:type_name -> edgereel.v1.ShardHome
-	6,  // 3: edgereel.v1.GetPlacementRequest.candidate:type_name -> edgereel.v1.VoterCandidate
-	0,  // 4: edgereel.v1.GetPlacementResponse.placement:type_name -> edgereel.v1.Placement
-	3,  // 5: edgereel.v1.GetPlacementResponse.moves:type_name -> edgereel.v1.ShardMove
-	4,  // 6: edgereel.v1.PlanRebalanceRequest.goal:type_name -> edgereel.v1.RebalanceGoal
-	3,  // 7: edgereel.v1.PlanRebalanceResponse.moves:type_name -> edgereel.v1.ShardMove
-	0,  // 8: edgereel.v1.PlanRebalanceResponse.before:type_name -> edgereel.v1.Placement
-	0,  // 9: edgereel.v1.PlanRebalanceResponse.after:type_name -> edgereel.v1.Placement
-	4,  // 10: edgereel.v1.RebalanceRequest.goal:type_name -> edgereel.v1.RebalanceGoal
-	7,  // 11: edgereel.v1.PlacementService.GetPlacement:input_type -> edgereel.v1.GetPlacementRequest
-	9,  // 12: edgereel.v1.PlacementService.PlanRebalance:input_type -> edgereel.v1.PlanRebalanceRequest
-	11, // 13: edgereel.v1.PlacementService.Rebalance:input_type -> edgereel.v1.RebalanceRequest
-	13, // 14: edgereel.v1.PlacementService.CancelRebalance:input_type -> edgereel.v1.CancelRebalanceRequest
-	8,  // 15: edgereel.v1.PlacementService.GetPlacement:output_type -> edgereel.v1.GetPlacementResponse
-	10, // 16: edgereel.v1.PlacementService.PlanRebalance:output_type -> edgereel.v1.PlanRebalanceResponse
-	12, // 17: edgereel.v1.PlacementService.Rebalance:output_type -> edgereel.v1.RebalanceResponse
-	14, // 18: edgereel.v1.PlacementService.CancelRebalance:output_type -> edgereel.v1.CancelRebalanceResponse
-	15, // [15:19] is the sub-list for method output_type
-	11, // [11:15] is the sub-list for method input_type
-	11, // [11:11] is the sub-list for extension type_name
-	11, // [11:11] is the sub-list for extension extendee
-	0,  // [0:11] is the sub-list for field type_name
+	6,  // 2: edgereel.v1.RebalanceGoal.homes:type_name -> edgereel.v1.ShardHome
+	5,  // 3: edgereel.v1.RebalanceGoal.areas:type_name -> edgereel.v1.Area
+	7,  // 4: edgereel.v1.GetPlacementRequest.candidate:type_name -> edgereel.v1.VoterCandidate
+	0,  // 5: edgereel.v1.GetPlacementResponse.placement:type_name -> edgereel.v1.Placement
+	3,  // 6: edgereel.v1.GetPlacementResponse.moves:type_name -> edgereel.v1.ShardMove
+	4,  // 7: edgereel.v1.PlanRebalanceRequest.goal:type_name -> edgereel.v1.RebalanceGoal
+	3,  // 8: edgereel.v1.PlanRebalanceResponse.moves:type_name -> edgereel.v1.ShardMove
+	0,  // 9: edgereel.v1.PlanRebalanceResponse.before:type_name -> edgereel.v1.Placement
+	0,  // 10: edgereel.v1.PlanRebalanceResponse.after:type_name -> edgereel.v1.Placement
+	4,  // 11: edgereel.v1.RebalanceRequest.goal:type_name -> edgereel.v1.RebalanceGoal
+	8,  // 12: edgereel.v1.PlacementService.GetPlacement:input_type -> edgereel.v1.GetPlacementRequest
+	10, // 13: edgereel.v1.PlacementService.PlanRebalance:input_type -> edgereel.v1.PlanRebalanceRequest
+	12, // 14: edgereel.v1.PlacementService.Rebalance:input_type -> edgereel.v1.RebalanceRequest
+	14, // 15: edgereel.v1.PlacementService.CancelRebalance:input_type -> edgereel.v1.CancelRebalanceRequest
+	9,  // 16: edgereel.v1.PlacementService.GetPlacement:output_type -> edgereel.v1.GetPlacementResponse
+	11, // 17: edgereel.v1.PlacementService.PlanRebalance:output_type -> edgereel.v1.PlanRebalanceResponse
+	13, // 18: edgereel.v1.PlacementService.Rebalance:output_type -> edgereel.v1.RebalanceResponse
+	15, // 19: edgereel.v1.PlacementService.CancelRebalance:output_type -> edgereel.v1.CancelRebalanceResponse
+	16, // [16:20] is the sub-list for method output_type
+	12, // [12:16] is the sub-list for method input_type
+	12, // [12:12] is the sub-list for extension type_name
+	12, // [12:12] is the sub-list for extension extendee
+	0,  // [0:12] is the sub-list for field type_name
 }
 
 func init() { file_edgereel_v1_placement_proto_init() }
@@ -1106,7 +1184,7 @@ func file_edgereel_v1_placement_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edgereel_v1_placement_proto_rawDesc), len(file_edgereel_v1_placement_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   15,
+			NumMessages:   16,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

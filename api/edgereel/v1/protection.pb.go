@@ -599,8 +599,11 @@ type SignOutRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Player string                 `protobuf:"bytes,1,opt,name=player,proto3" json:"player,omitempty"`
 	// Idempotency key, at most 64 bytes. A retry does not end a later launch.
-	Key           string `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
-	Reason        string `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
+	Key    string `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
+	Reason string `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
+	// Instead of player, this signs out one wallet. That needs only the wallet's shard, so it works
+	// while the player directory is unreachable.
+	Wallet        string `protobuf:"bytes,4,opt,name=wallet,proto3" json:"wallet,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -652,6 +655,13 @@ func (x *SignOutRequest) GetKey() string {
 func (x *SignOutRequest) GetReason() string {
 	if x != nil {
 		return x.Reason
+	}
+	return ""
+}
+
+func (x *SignOutRequest) GetWallet() string {
+	if x != nil {
+		return x.Wallet
 	}
 	return ""
 }
@@ -945,11 +955,12 @@ const file_edgereel_v1_protection_proto_rawDesc = "" +
 	"\x0e_higher_stakes\"s\n" +
 	"\x11SetLimitsResponse\x12+\n" +
 	"\x06wallet\x18\x01 \x01(\v2\x13.edgereel.v1.WalletR\x06wallet\x121\n" +
-	"\bposition\x18\x02 \x01(\v2\x15.edgereel.v1.PositionR\bposition\"R\n" +
+	"\bposition\x18\x02 \x01(\v2\x15.edgereel.v1.PositionR\bposition\"j\n" +
 	"\x0eSignOutRequest\x12\x16\n" +
 	"\x06player\x18\x01 \x01(\tR\x06player\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x16\n" +
-	"\x06reason\x18\x03 \x01(\tR\x06reason\"+\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason\x12\x16\n" +
+	"\x06wallet\x18\x04 \x01(\tR\x06wallet\"+\n" +
 	"\x0fSignOutResponse\x12\x18\n" +
 	"\awallets\x18\x01 \x03(\tR\awallets\"d\n" +
 	"\x12ErasePlayerRequest\x12\x16\n" +

@@ -50,7 +50,7 @@ export interface Bets { currency: string; levelsMinor: string[]; defaultMinor: s
 export interface CatalogueGame { game: string; modes: string[]; bets: Bets[]; version: string }
 export interface Catalogue { bets: Bets[]; games: CatalogueGame[] }
 export interface BrandCurrency { currency: string; exponent: number; minStakeMinor: string; maxStakeMinor: string }
-export interface Brand { operator: string; revision: string; jurisdiction: string; profile: JurisdictionProfile; minCycleMs: string; secondApprover: boolean; frameOrigins: string[]; timeZone: string; abandonedAfterMs: string; realityCheckIntervalMs: string; catalogue: Catalogue; hasCatalogue: boolean; changedAtMs: string; currencies: BrandCurrency[]; seamless: boolean; outboxHeld: boolean; jackpotsHeld: boolean; jackpots: JackpotPool[]; languages: string[] }
+export interface Brand { operator: string; revision: string; jurisdiction: string; profile: JurisdictionProfile; minCycleMs: string; secondApprover: boolean; frameOrigins: string[]; timeZone: string; abandonedAfterMs: string; realityCheckIntervalMs: string; catalogue: Catalogue; hasCatalogue: boolean; changedAtMs: string; currencies: BrandCurrency[]; seamless: boolean; outboxHeld: boolean; jackpotsHeld: boolean; jackpots: JackpotPool[]; languages: string[]; area: string }
 export interface GetBrandResponse { brand: Brand; languageJson: string }
 export interface ListBrandsRequest {  }
 export interface ListBrandsResponse { brands: Brand[] }
@@ -83,7 +83,7 @@ export interface PlayerMatch { hasWallet: boolean; similar: string[] }
 export interface MatchPlayersResponse { matches: PlayerMatch[] }
 export interface SetLimitsRequest { wallet: string; key: string; reason: string; currency: string; dailyLossMinor: string; weeklyLossMinor: string; monthlyLossMinor: string; sessionTimeMs: string; stakeCapMinor: string; realityCheckIntervalMs: string; higherStakes: boolean; confirm: boolean }
 export interface SetLimitsResponse { wallet: Wallet; position: Position }
-export interface SignOutRequest { player: string; key: string; reason: string }
+export interface SignOutRequest { player: string; key: string; reason: string; wallet: string }
 export interface SignOutResponse { wallets: string[] }
 export interface ListOutboxRequest { operator: string; limit: number; cursor: string; status: string }
 export interface OutboxItem { transactionId: string; casinoRound: string; kind: string; status: string; operator: string; wallet: string; game: string; round: string; currency: string; exponent: number; amountMinor: string; createdAtMs: string; refusal: string; approver: string; settlement: string; lastError: string; jackpot: JackpotPrize }
@@ -115,7 +115,7 @@ export interface GetCheckpointResponse { checkpoint: string; proofs: Consistency
 export interface DescribeFeedRequest {  }
 export interface DescribeFeedResponse { shards: number[]; operator: string }
 export interface StatusRequest { withMetrics: boolean }
-export interface Member { node: string; region: string; roles: string[]; state: string; apiAddress: string; meshAddress: string; leads: number[]; loadPercent: number; roundTripUs: number; version: string; draining: boolean }
+export interface Member { node: string; region: string; roles: string[]; state: string; apiAddress: string; meshAddress: string; leads: number[]; loadPercent: number; roundTripUs: number; version: string; draining: boolean; area: string }
 export interface ShardLoad { operationsPerSecond: number; wallets: string; journalBytes: string }
 export interface CatchUp { behindEntries: string; receivedEntries: string; snapshotBytes: string; snapshotRemainingBytes: string; gained: string; observedMs: string }
 export interface VoterHealth { node: string; region: string; problem: string; unreached: string[]; draining: boolean; catchUp: CatchUp }
@@ -134,12 +134,13 @@ export interface GetRetentionResponse { termDays: number; proposal: RetentionApp
 export interface VoterCandidate { node: string; region: string; replaces: string; shards: number[] }
 export interface GetPlacementRequest { candidate: VoterCandidate }
 export interface ShardPlacement { shard: number; homeRegion: string; voters: string[]; joining: string[] }
-export interface PlacementHost { node: string; region: string; drained: boolean }
+export interface PlacementHost { node: string; region: string; drained: boolean; area: string }
 export interface Placement { seq: string; shards: ShardPlacement[]; registryVoters: string[]; hosts: PlacementHost[] }
 export interface ShardMove { shard: number; from: string; to: string; homeRegion: string; createOn: string[] }
 export interface GetPlacementResponse { placement: Placement; planId: string; moves: ShardMove[]; movesDone: number; canceled: boolean; waitingFor: string; candidateGroups: number[] }
 export interface ShardHome { shard: number; region: string }
-export interface RebalanceGoal { drain: string[]; undrain: string[]; homes: ShardHome[]; addShards: string[]; replicas: number }
+export interface Area { name: string; regions: string[] }
+export interface RebalanceGoal { drain: string[]; undrain: string[]; homes: ShardHome[]; addShards: string[]; replicas: number; areas: Area[] }
 export interface PlanRebalanceRequest { goal: RebalanceGoal }
 export interface PlanRebalanceResponse { planId: string; moves: ShardMove[]; before: Placement; after: Placement }
 export interface GetTelemetryRequest {  }
