@@ -45,6 +45,9 @@ func (o *Operator) decode(r *reader) {
 }
 
 func (o *Operator) fieldsVersion() uint8 {
+	if o.Area() != nil {
+		return versionAreas
+	}
 	if slices.ContainsFunc(o.Jackpots(), func(p JackpotPool) bool { return p.CapRule == CapRuleEqualShares }) {
 		return versionEqualShares
 	}
@@ -78,9 +81,13 @@ func (o *Operator) ForShards() *Operator {
 	return o.WithPools(func(p *JackpotPool) { p.DisplayNames = nil })
 }
 
-// AtVersion9 returns a copy of the profile with the cap rule that ledger version 9 knows.
+// AtVersion9 returns a copy of the profile without an area, and with the cap rule that ledger version 9 knows.
 func (o *Operator) AtVersion9() *Operator {
-	return o.WithPools(func(p *JackpotPool) { p.CapRule = min(p.CapRule, CapRuleShard) })
+	old := o.WithPools(func(p *JackpotPool) { p.CapRule = min(p.CapRule, CapRuleShard) })
+	if old.Settings != nil {
+		old.Settings.Area = nil
+	}
+	return old
 }
 
 // AtVersion8 returns a copy of the profile without the fields that ledger version 8 lacks.

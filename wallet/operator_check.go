@@ -39,6 +39,7 @@ func (o *Operator) Check() error {
 		set.ZoneOffsets.check(),
 		set.Rules.check(),
 		set.Catalogue.check(),
+		set.Area.check(),
 		checkCurrencies(set.Currencies),
 		checkPools(set.Jackpots),
 	)

@@ -24,6 +24,7 @@ func (o *OperatorSettings) encode(w *writer) {
 		w.byte(tagSeamlessCluster)
 		w.string(o.SeamlessCluster)
 	}
+	o.encodeArea(w)
 	if o.Catalogue.hasPins() {
 		w.byte(tagPins)
 		for _, g := range o.Catalogue.Games {
@@ -58,6 +59,7 @@ func (o *OperatorSettings) decode(r *reader) {
 		o.SeamlessCluster = r.string()
 		r.set(o.SeamlessCluster != "")
 	}
+	o.decodeArea(r)
 	if o.Catalogue != nil && r.tagged(tagPins) {
 		for i := range o.Catalogue.Games {
 			o.Catalogue.Games[i].Version = r.string()

@@ -26,6 +26,8 @@ type OperatorSettings struct {
 	// SeamlessCluster is empty unless the operator keeps its players' balances. It is then the id
 	// of the only cluster that may call the operator's wallet. It needs ledger version 7.
 	SeamlessCluster string
+	// Area is nil unless the operator was created in an area. It needs ledger version 10.
+	Area *OperatorArea
 	// Jackpots is sorted by id. Its pools take rounds only in the cluster whose id is
 	// JackpotCluster, so a restore holds them. Both need ledger version 8.
 	Jackpots       []JackpotPool

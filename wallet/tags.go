@@ -38,6 +38,7 @@ const tagLimitRules = 0x68
 const (
 	tagCurrencies      = 0x70
 	tagSeamlessCluster = 0x78
+	tagArea            = 0x79
 	tagPins            = 0x7a
 	tagGameSwitch      = 0x7c
 	tagPools           = 0x7e
