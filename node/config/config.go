@@ -185,6 +185,9 @@ type Peer struct {
 	// Browser is the public URL of that node's browser.address, such as
 	// `https://eu.play.example`.
 	Browser string `koanf:"browser" yaml:"browser,omitempty"`
+	// Area is the area of that node's region when the cluster was founded, if it had any.
+	// `edgereel cluster rebalance --area` adds areas without changing this key.
+	Area string `koanf:"area" yaml:"area,omitempty"`
 }
 
 // Shard is one of at most 256 wallet shards that the cluster was founded with.
@@ -230,6 +233,9 @@ type Operator struct {
 	MinCycleMS int64 `koanf:"min_cycle_ms" yaml:"min_cycle_ms"`
 	// SecondApprover requires dual approval for withdrawals and reversals.
 	SecondApprover bool `koanf:"second_approver" yaml:"second_approver"`
+	// Area is the area that holds the brand's player directory, in a cluster with areas. It
+	// applies only when the brand is created.
+	Area string `koanf:"area" yaml:"area,omitempty"`
 }
 
 // CORS controls which web pages may call this node from a browser.

@@ -74,6 +74,9 @@ var (
 
 const namesHint = "use letters, digits, - and _, at most 63 characters"
 
+// ValidArea reports whether an area may have the name.
+func ValidArea(name string) bool { return nodeName.MatchString(name) }
+
 // checks collects problems.
 type checks struct{ problems []error }
 
@@ -157,6 +160,10 @@ func (c Config) validatePeers(v *checks) {
 		key := fmt.Sprintf("peers[%d]", i)
 		v.want(nodeName.MatchString(p.Node), key+".node", "%q is not a valid name; %s", p.Node, namesHint)
 		v.want(nodeName.MatchString(p.Region), key+".region", "%q is not a valid name; %s", p.Region, namesHint)
+		v.want(p.Area == "" || ValidArea(p.Area), key+".area", "%q is not a valid name; %s", p.Area, namesHint)
+		if first := slices.IndexFunc(c.Peers, func(other Peer) bool { return other.Region == p.Region && other.Area != "" }); p.Area != "" {
+			v.want(c.Peers[first].Area == p.Area, key+".area", "is %q, but region %s is in area %q; a region is in one area", p.Area, p.Region, c.Peers[first].Area)
+		}
 		v.address(key+".mesh", p.Mesh)
 		v.address(key+".public", p.Public)
 		for _, id := range []string{"node " + p.Node, "mesh address " + p.Mesh, "public address " + p.Public} {
@@ -213,6 +220,7 @@ func (c Config) validateOperators(v *checks) {
 		ids[o.ID] = true
 		v.want(o.Jurisdiction != "", key+".jurisdiction", "is missing")
 		v.want(o.MinCycleMS >= 0, key+".min_cycle_ms", "is negative")
+		v.want(o.Area == "" || ValidArea(o.Area), key+".area", "%q is not a valid name; %s", o.Area, namesHint)
 	}
 }
 

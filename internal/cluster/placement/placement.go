@@ -25,6 +25,8 @@ type Placement struct {
 	Registry Shard `json:"registry"`
 	// Hosts is sorted by name. It is empty until the placement is recorded.
 	Hosts []Host `json:"hosts"`
+	// Areas is nil in a cluster without areas. It is replaced, and never modified.
+	Areas Areas `json:"areas,omitempty"`
 	// LastShard is the highest ID of an added shard, even if its creation was canceled.
 	LastShard uint32 `json:"last_shard,omitempty"`
 	// Plan is the latest rebalance.
@@ -161,12 +163,12 @@ func Decode(record []byte) (*Placement, error) {
 //
 // A recovered or restored cluster inherits a record that names the previous cluster's
 // nodes. Only its added shards still apply, and they are placed like the first shard in
-// node.yaml.
+// node.yaml. If it has areas, they and the shards' homes apply too.
 func Resolve(cfg *config.Config, recorded *Placement) *Placement {
 	if recorded != nil && recorded.Cluster == cfg.Cluster {
 		return recorded
 	}
-	p := &Placement{Registry: Shard{Voters: cfg.Registry.Voters}}
+	p := &Placement{Registry: Shard{Voters: cfg.Registry.Voters}, Areas: AreasOf(cfg.Peers)}
 	for _, s := range cfg.Shards {
 		shard := Shard{ID: s.ID, Home: s.Home, Voters: s.Voters}
 		if s.Join {
@@ -188,6 +190,14 @@ func Resolve(cfg *config.Config, recorded *Placement) *Placement {
 			s.Home = first.Home
 		}
 		p.Shards = append(p.Shards, s)
+	}
+	if len(recorded.Areas) > 0 {
+		p.Areas = recorded.Areas
+		for _, s := range recorded.Shards {
+			if g := p.Group(s.ID); g != nil {
+				g.Home = s.Home
+			}
+		}
 	}
 	return p
 }

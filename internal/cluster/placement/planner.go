@@ -18,6 +18,8 @@ type Goal struct {
 	AddShards []string
 	// Replicas is the number of voters per group, or 0 to keep it.
 	Replicas int
+	// Areas are added to those of the placement.
+	Areas Areas
 }
 
 // Planner holds what a plan depends on besides the placement.
@@ -33,7 +35,7 @@ type Planner struct {
 }
 
 // Plan returns the placement that meets a goal, and the moves that lead to it. A replica
-// changes its region only if the goal or the survival of a region's loss requires it.
+// changes its region only if the goal, its area or the survival of a region's loss requires it.
 func (pl Planner) Plan(before *Placement, goal Goal) (*Placement, []Move, error) {
 	after := before.Clone()
 	if err := cmp.Or(after.setGoal(goal), pl.addShards(after, goal.AddShards)); err != nil {
@@ -41,8 +43,12 @@ func (pl Planner) Plan(before *Placement, goal Goal) (*Placement, []Move, error)
 	}
 	for _, g := range after.Groups() {
 		like := cmp.Or(before.Group(g.ID), &before.Shards[0])
-		if err := pl.chooseVoters(after, after.Group(g.ID), cmp.Or(goal.Replicas, pl.size(*like)), like.Voters); err != nil {
-			return nil, nil, fmt.Errorf("%s %w%s", GroupName(g.ID), err, earlierDrains(after, goal))
+		if err := pl.chooseVoters(after.hostsFor(g), after.Group(g.ID), cmp.Or(goal.Replicas, pl.size(*like)), like.Voters); err != nil {
+			name := GroupName(g.ID)
+			if area := after.Areas[g.Home]; area != "" {
+				name += ", which stays in area " + area + ","
+			}
+			return nil, nil, fmt.Errorf("%s %w%s", name, err, earlierDrains(after, goal))
 		}
 	}
 	after.balance()
@@ -94,9 +100,16 @@ func (p *Placement) setGoal(goal Goal) error {
 			return fmt.Errorf("%s cannot be both drained and undrained", node)
 		}
 	}
+	earlier := p.Areas
+	if err := p.addAreas(goal.Areas); err != nil {
+		return err
+	}
 	for _, id := range slices.Sorted(maps.Keys(goal.Homes)) {
 		if id == 0 || p.Group(id) == nil {
 			return fmt.Errorf("there is no shard %d", id)
+		}
+		if area := earlier[p.Group(id).Home]; area != "" && p.Areas[goal.Homes[id]] != area {
+			return fmt.Errorf("shard %d stays in area %s, and %.64q is not in that area", id, area, goal.Homes[id])
 		}
 		p.Group(id).Home = goal.Homes[id]
 	}

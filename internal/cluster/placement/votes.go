@@ -16,10 +16,17 @@ type Candidate struct {
 	Shards []uint32
 }
 
+// AddCandidate makes a candidate a host. A replacement in a new region brings that region into
+// the area of the voter that it replaces.
+func (p *Placement) AddCandidate(c Candidate) {
+	p.AddHost(c.Node, c.Region)
+	p.Areas = p.Areas.with(c.Region, p.AreaOf(c.Replaces))
+}
+
 // Lacks reports whether a group is short of a voter that a host in the region could provide.
 func (pl Planner) Lacks(p *Placement, g Shard, region string) bool {
 	size := pl.size(g)
-	return len(g.Voters) < size && p.countIn(region, g.Voters) < p.regionLimit(size)
+	return len(g.Voters) < size && p.allows(g, region) && p.countIn(region, g.Voters) < p.regionLimit(size)
 }
 
 // hasVacancy reports whether a group lacks a candidate's vote, even after the nodes that started
@@ -31,14 +38,14 @@ func (pl Planner) hasVacancy(p *Placement, g Shard, c Candidate) bool {
 
 // GroupsFor returns the groups in which a candidate should vote, with the registry last:
 // those of the node that it replaces, or else those that lack a voter. Until a placement is
-// recorded, every voter belongs in all groups. The groups in which the candidate votes
-// already are included, so that an interrupted join can be repeated.
+// recorded, every voter of a cluster without areas belongs in all groups. The groups in which
+// the candidate votes already are included, so that an interrupted join can be repeated.
 func (pl Planner) GroupsFor(p *Placement, c Candidate) (groups []uint32) {
 	p = p.Clone()
-	p.AddHost(c.Node, c.Region)
+	p.AddCandidate(c)
 	for _, g := range p.Groups() {
 		vacant := c.Replaces == "" && pl.hasVacancy(p, g, c)
-		belongs := vacant || g.Votes(c.Replaces) || g.Votes(c.Node) || !p.Recorded() && len(c.Shards) == 0
+		belongs := vacant || g.Votes(c.Replaces) || g.Votes(c.Node) || !p.Recorded() && p.Areas == nil && len(c.Shards) == 0
 		if slices.Contains(c.Shards, g.ID) || belongs && !g.Creating && (len(c.Shards) == 0 || g.ID == 0) {
 			groups = append(groups, g.ID)
 		}
@@ -46,14 +53,16 @@ func (pl Planner) GroupsFor(p *Placement, c Candidate) (groups []uint32) {
 	return groups
 }
 
-// CheckJoin returns an error if a candidate's vote would give its region the quorum of a
-// group. A replacement is judged by its result, because the extra voter is temporary.
+// CheckJoin returns an error if a candidate is outside a shard's area, or if its vote would give its
+// region the quorum of a group. A replacement is judged by its result, because the extra voter is temporary.
 func (p *Placement) CheckJoin(g Shard, c Candidate) error {
 	if g.Votes(c.Node) {
 		return nil
 	}
 	p = p.Clone()
-	p.AddHost(c.Node, c.Region)
+	if p.AddCandidate(c); !p.allows(g, c.Region) {
+		return fmt.Errorf("%s would have a voter outside area %s, which does not include region %s", GroupName(g.ID), p.Areas[g.Home], c.Region)
+	}
 	return p.checkQuorum(g, append(without(g.Voters, c.Replaces), c.Node))
 }
 
@@ -79,7 +88,7 @@ func (p *Placement) checkQuorum(before Shard, after []string) error {
 		region := p.RegionOf(node)
 		votes := p.countIn(region, after)
 		gains := 2*votes > len(after) && 2*p.countIn(region, before.Voters) <= len(before.Voters)
-		if gains && region != "" && votes < len(after) && votes > p.regionLimit(len(after)) {
+		if gains && region != "" && votes < len(after) && votes > p.hostsFor(before).regionLimit(len(after)) {
 			return fmt.Errorf("region %s would have %d of the %d votes of %s, which could then not survive the loss of that region",
 				region, votes, len(after), GroupName(before.ID))
 		}

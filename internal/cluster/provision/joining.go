@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/edgereel/edgereel/internal/cluster/placement"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/seeds"
 	"github.com/edgereel/edgereel/transport"
@@ -76,7 +77,7 @@ func Joining(member config.Config, alive []config.Peer, self config.Peer, votes 
 			return cfg, fmt.Errorf("%s is the address of %s: use that name, or another port", self.Public, p.Node)
 		}
 		known, _ := member.Peer(p.Node)
-		p.Browser = known.Browser
+		p.Browser, p.Area = known.Browser, placement.AreasOf(member.Peers)[p.Region]
 		cfg.Peers = append(cfg.Peers, p)
 	}
 	complete := cfg

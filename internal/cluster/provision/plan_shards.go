@@ -16,7 +16,7 @@ const (
 )
 
 // DefaultShards returns the number of shards of a new cluster whose plan names none.
-func DefaultShards(regions int) int { return defaultShardsPerRegion * regions }
+func DefaultShards(regions int) int { return min(defaultShardsPerRegion*regions, MaxShards) }
 
 // SlotsPerShard returns the largest share of slots for each of a new cluster's shards
 // that leaves half of all slots free. Its results must not change, because a dev cluster

@@ -35,6 +35,7 @@ type planFile struct {
 type planNode struct {
 	Node    string `yaml:"node"`
 	Region  string `yaml:"region"`
+	Area    string `yaml:"area,omitempty"`
 	Zone    string `yaml:"zone,omitempty"`
 	Address string `yaml:"address"`
 	Listen  string `yaml:"listen,omitempty"`
@@ -113,7 +114,7 @@ func (f planFile) plan(grown bool) (p Plan, problems []config.Problem) {
 		}
 		owners[n.Address] = n.Node
 		p.Nodes = append(p.Nodes, Node{
-			Peer: config.Peer{Node: n.Node, Region: n.Region, Mesh: n.Address, Public: n.Address, Browser: n.Browser},
+			Peer: config.Peer{Node: n.Node, Region: n.Region, Mesh: n.Address, Public: n.Address, Browser: n.Browser, Area: n.Area},
 			Zone: n.Zone,
 			Config: config.Config{Operators: f.Operators, Approvals: f.Approvals, Backup: f.Backup, Analytics: f.Analytics, ReleaseChecks: f.ReleaseChecks, Browser: f.Browser.of(n), Addresses: config.Addresses{
 				Public: cmp.Or(n.Listen, usual.Public), Admin: cmp.Or(n.Admin, usual.Admin),
@@ -132,16 +133,45 @@ func (f planFile) plan(grown bool) (p Plan, problems []config.Problem) {
 	for i, n := range p.Nodes {
 		f.Hosts.applyTo(&p.Nodes[i].Config, slices.Contains(voters, n.Node))
 	}
+	p.Cluster, p.Apart = f.Cluster, true
+	if p.Areas() != nil {
+		return p, append(problems, f.placeInAreas(&p, voters, grown)...)
+	}
+	for i, o := range f.Operators {
+		if o.Area != "" && !grown {
+			wrong(fmt.Sprintf("operators[%d].area", i), "is set, but no node has an area")
+		}
+	}
 	if first, more := p.splitVoters(voters); grown && p.checkVoters(voters) != "" && len(first) == 3 {
 		voters, p.MoreVoters = first, more
 	}
-	p.Cluster, p.Apart, p.Voters = f.Cluster, true, func(int) []string { return voters }
+	p.Voters = func(int) []string { return voters }
 	if text := p.checkVoters(voters); text != "" {
 		wrong("voters", "%s", text)
 	} else if text := p.setShards(f.Shards, len(p.regions(voters))); text != "" {
 		wrong("shards", "%s", text)
 	}
 	return p, append(problems, p.zoneProblems(voters)...)
+}
+
+// placeInAreas completes a plan whose nodes have areas.
+func (f planFile) placeInAreas(p *Plan, voters []string, grown bool) []config.Problem {
+	if problems := p.areaProblems(voters, f.Operators, grown); len(problems) > 0 {
+		return problems
+	}
+	if p.PlaceInAreas(voters); grown { // the shards come from the backup
+		registry := p.Voters(0)
+		p.Shards, p.Voters = 1, func(int) []string { return registry }
+		return nil
+	}
+	text := p.setShards(f.Shards, len(p.regions(voters)))
+	if idle := p.idleVoter(); text == "" && idle != "" {
+		text = fmt.Sprintf("is %d, so %s would hold none; raise it, or add that voter later", p.Shards, idle)
+	}
+	if text != "" {
+		return []config.Problem{{Key: "shards", Text: text}}
+	}
+	return p.zoneProblems(voters)
 }
 
 // splitVoters separates the first voters of three regions from the others. It returns nothing
@@ -206,19 +236,28 @@ func (p Plan) configProblems(node int) (problems []config.Problem) {
 	return problems
 }
 
-// checkVoters returns a problem if the voter list is invalid or would not survive the
-// loss of a region, and otherwise "".
-func (p Plan) checkVoters(voters []string) string {
-	in := map[string]int{}
+// checkNames returns a problem if a voter is unknown or repeated, and otherwise "".
+func (p Plan) checkNames(voters []string) string {
 	for i, name := range voters {
-		at := slices.IndexFunc(p.Nodes, func(n Node) bool { return n.Node == name })
-		if at < 0 {
+		if !slices.ContainsFunc(p.Nodes, func(n Node) bool { return n.Node == name }) {
 			return fmt.Sprintf("%q is not in nodes; add it there or correct the name", name)
 		}
 		if slices.Contains(voters[:i], name) {
 			return fmt.Sprintf("%q is there twice; give each node a name of its own, and list it once", name)
 		}
-		in[p.Nodes[at].Region]++
+	}
+	return ""
+}
+
+// checkVoters returns a problem if the voter list is invalid or would not survive the
+// loss of a region, and otherwise "".
+func (p Plan) checkVoters(voters []string) string {
+	if text := p.checkNames(voters); text != "" {
+		return text
+	}
+	in := map[string]int{}
+	for _, name := range voters {
+		in[p.regions([]string{name})[0]]++
 	}
 	const cure = "list 3 nodes in three regions, or 5 as 2+2+1"
 	if len(voters) != 3 && len(voters) != 5 {

@@ -56,7 +56,8 @@ type Plan struct {
 	// Voters returns the initial voters of a shard, or of the registry for shard 0. If
 	// nil, all nodes vote.
 	Voters func(shard int) []string
-	// MoreVoters get the voter role without being initial voters. A restore places shards on them.
+	// MoreVoters get the voter role without being initial voters of the registry. Unless they
+	// found a shard in an area, a restore places shards on them.
 	MoreVoters []string
 	// Apart prepares each node for its own host. The node gets copies of the keys that
 	// it needs, and every private key is wrapped.
@@ -310,13 +311,20 @@ func (p Plan) config(n Node) config.Config {
 		cfg.Peers = append(cfg.Peers, other.Peer)
 	}
 	cfg.Registry.Voters, cfg.SlotsPerShard = p.voters(0), p.SlotsPerShard
-	votes := slices.Contains(p.AllVoters(), n.Node)
+	votes, more, inAreas := slices.Contains(p.AllVoters(), n.Node), slices.Contains(p.MoreVoters, n.Node), p.Areas() != nil
+	founds := false
+	for i := 1; i <= p.Shards; i++ {
+		founds = founds || slices.Contains(p.voters(i), n.Node)
+	}
 	for i := 1; i <= p.Shards; i++ {
 		voters := p.voters(i)
 		homes := p.regions(voters)
-		cfg.Shards = append(cfg.Shards, config.Shard{ID: uint32(i), Home: homes[(i-1)%len(homes)], Voters: voters, Join: slices.Contains(p.MoreVoters, n.Node)})
-		votes = votes || slices.Contains(voters, n.Node)
+		if inAreas {
+			homes = p.regions(voters[:1])
+		}
+		cfg.Shards = append(cfg.Shards, config.Shard{ID: uint32(i), Home: homes[(i-1)%len(homes)], Voters: voters, Join: more && !founds})
 	}
+	votes, cfg.Registry.Join = votes || founds, cfg.Registry.Join || more
 	cfg.Roles = []config.Role{config.RoleEdge}
 	if votes {
 		cfg.Roles = append(cfg.Roles, config.RoleVoter)

@@ -28,7 +28,7 @@ func StoredPlan(voter *config.Config, nodes []config.Peer, voters []string) ([]b
 	self, browser := voter.Self(), voter.Browser
 	for _, p := range nodes {
 		n := planNode{
-			Node: p.Node, Region: p.Region, Address: p.Public, Browser: p.Browser,
+			Node: p.Node, Region: p.Region, Area: p.Area, Address: p.Public, Browser: p.Browser,
 			Listen: listenLike(voter.Addresses.Public, self.Public, p.Public, anyHost), Admin: listenLike(voter.Addresses.Admin, self.Public, p.Public, Loopback),
 		}
 		usual, _ := listenAt(p.Public) // a restore reports an invalid address
