@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/internal/cluster/replica"
+	"github.com/edgereel/edgereel/internal/cluster/shardsettings"
 	"github.com/edgereel/edgereel/node/internal/casino/brands"
 	"github.com/edgereel/edgereel/node/internal/cluster/settingsync"
 	"github.com/edgereel/edgereel/node/internal/games/catalog"
@@ -20,7 +21,10 @@ func (n *Node) startBrands() *brands.Store {
 	store := &brands.Store{
 		Cluster: n.cfg.Cluster, IsCopy: n.isCopy, Node: n.cfg.Node, Registry: n.registry, InShards: n.profilesInShards, Configured: n.cfg.Operators, Now: n.clock.Now,
 		MaxStakeMinor: n.cfg.Limits.MaxStakeMinor, Stakes: catalog.StakeLimits(n.cfg.Limits), LedgerVersion: n.lowestActiveVersion, Returns: n.bestReturns(),
-		RecountPots: n.pots.Recount,
+		RecountPots: n.pots.Recount, InReplicas: n.profileInReplicas, Placement: n.newestPlacement,
+	}
+	if n.registryLog != nil {
+		n.runUntilClose("operators with areas", func(ctx context.Context) { store.CreateConfigured(ctx, n.registry.Leads, n.profileInAllShards, n.log) })
 	}
 	reconciler := settingsync.Reconciler{Node: n.cfg.Node, Registry: n.registry.Changed, ByToken: n.approvals().ByToken, Overtake: store.Overtake, Log: n.log}
 	n.forEachReplica("shard settings", func(ctx context.Context, r *replica.Replica) { reconciler.Run(ctx, r.Group) })
@@ -59,6 +63,26 @@ func (n *Node) profilesInShards(ctx context.Context) (profiles []wallet.Operator
 		}
 	}
 	return profiles
+}
+
+func (n *Node) profileInReplicas(operator string) (profile *wallet.Operator) {
+	for _, r := range n.replicas.All() {
+		r.Group.View(func(sh *wallet.Shard) {
+			if held, known := sh.OperatorProfile(operator); known {
+				profile = &held
+			}
+		})
+		if profile != nil {
+			break
+		}
+	}
+	return profile
+}
+
+// profileInAllShards returns nil only if every shard's leader lacks the operator.
+func (n *Node) profileInAllShards(ctx context.Context, operator string) (*wallet.Operator, error) {
+	all, err := n.shardSettings().Read(ctx)
+	return shardsettings.Merge(all...).Operators[operator], err
 }
 
 func (n *Node) shardSettings() settingsync.Service {

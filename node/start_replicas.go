@@ -66,6 +66,10 @@ func (n *Node) openReplicas(freeSlots []int) (follow func(), err error) {
 		n.runUntilClose("placement", n.rebalance.Follow)
 		n.runUntilClose("keeper of the replicas", keeper.Run)
 		n.runUntilClose("shard moves", n.rebalance.RunMoves)
+		if n.registryLog != nil {
+			n.runUntilClose("founding of the areas", n.rebalance.FoundAreas)
+			n.runUntilClose("snapshots of the registry", n.snapshotRegistry)
+		}
 		n.runUntilClose("housekeeper of the journals", n.housekeeper().Run)
 	}, nil
 }

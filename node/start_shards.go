@@ -90,6 +90,9 @@ func (n *Node) startShards() error {
 		Replicas: n.replicas, Roster: n.roster, TransferTargets: n.peers.TransferTargets, Gossip: n.gossip, Disk: n.disk,
 		Ready: n.health.Ready, Verdict: n.health.Verdict, QueueSize: n.cfg.Limits.Queue, Metrics: n.tel.Metrics, Now: n.now, ClusterNow: n.clock.NowOrZero, Log: n.log,
 	}
+	if n.registryLog != nil {
+		n.monitor.FollowsRegistry = n.roster.FollowsRegistry
+	}
 	n.trust = n.newTrust()
 	n.startHistory()
 	n.startTiming()

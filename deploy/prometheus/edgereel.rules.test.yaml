@@ -742,3 +742,19 @@ tests:
           - {labels: 'ALERTS{alertname="EdgereelJackpotFrozen", alertstate="firing", cluster="prod", severity="ticket"}', value: 1}
           - {labels: 'ALERTS{alertname="EdgereelJackpotsHeld", alertstate="firing", cluster="prod", operator="acme", severity="ticket"}', value: 1}
       - {eval_time: 24m, expr: 'ALERTS{alertname=~"EdgereelJackpotWinnerWaiting|EdgereelJackpotFrozen|EdgereelJackpotsHeld"}'}
+
+  - name: an area plays without the registry
+    interval: 1m
+    input_series:
+      - {series: 'edgereel_registry_has_leader{cluster="prod", region="eu-west", node="a"}', values: '1x20'}
+      - {series: 'edgereel_shard_has_leader{cluster="prod", region="eu-west", node="a", shard="1"}', values: '1x20'}
+      - {series: 'edgereel_registry_has_leader{cluster="prod", region="ap-south", node="b"}', values: '1x4 0x15'}
+      - {series: 'edgereel_shard_has_leader{cluster="prod", region="ap-south", node="b", shard="2"}', values: '1x20'}
+      # This voter is alone, which other alerts report.
+      - {series: 'edgereel_registry_has_leader{cluster="prod", region="us-east", node="c"}', values: '0x20'}
+      - {series: 'edgereel_shard_has_leader{cluster="prod", region="us-east", node="c", shard="3"}', values: '0x20'}
+    promql_expr_test:
+      - {eval_time: 6m, expr: 'ALERTS{alertname="EdgereelCutOffFromRegistry", alertstate="firing"}'}
+      - eval_time: 8m
+        expr: 'count by (region) (ALERTS{alertname="EdgereelCutOffFromRegistry", alertstate="firing"})'
+        exp_samples: [{labels: '{region="ap-south"}', value: 1}]

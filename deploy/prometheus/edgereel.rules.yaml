@@ -103,6 +103,18 @@ groups:
           summary: "Shard {{ $labels.shard }} of cluster {{ $labels.cluster }} has no leader that the scraped nodes can reach, so they cannot serve its wallets."
           action: "Run `edgereel cluster status` to find the unreachable nodes. Start them or repair the network. The shard resumes automatically once it has a quorum. Only if the quorum is permanently lost, see `edgereel cluster recover --help`."
 
+      - alert: EdgereelCutOffFromRegistry
+        # Only a voter that still serves wallets counts. Without any quorum, EdgereelNoLeader fires.
+        expr: |
+          max by (cluster, region) (
+            edgereel_registry_has_leader and on (cluster, node) edgereel_shard_has_leader == 1
+          ) == 0
+        for: 2m
+        labels: {severity: page}
+        annotations:
+          summary: "Region {{ $labels.region }} of cluster {{ $labels.cluster }} keeps playing, but reaches no leader of the registry. It cannot pay jackpots, or learn of revocations and releases."
+          action: "Run `edgereel cluster status` there, and repair the links to the other areas. Until then, repeat any halt of a game through a node in that region."
+
       - alert: EdgereelQuorumAtRisk
         # A shard without a verdict counts too, unless one of its voters may run v0.4.0 or older:
         # no node gives a verdict, or the voters' builds differ. Its running replicas are counted then.

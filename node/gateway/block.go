@@ -22,7 +22,11 @@ func (o *operators) BlockPlayer(ctx context.Context, req *edgereelv1.BlockPlayer
 	if len(req.GetPlayers()) > 0 {
 		return o.blockList(ctx, req)
 	}
-	return blocker{o, o}.block(ctx, req.GetPlayer(), req)
+	b, err := o.newBlocker(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return b.block(ctx, req.GetPlayer(), req)
 }
 
 // shardCaller sends a request to a shard's leader.
@@ -37,6 +41,16 @@ func (o *operators) allShards() []router.Shard { return o.cfg.Router.Slots().Sha
 type blocker struct {
 	*operators
 	directory shardCaller
+	layout    router.Directory
+}
+
+// newBlocker returns a blocker that calls the shards of the caller's player directory.
+func (o *operators) newBlocker(ctx context.Context) (blocker, error) {
+	layout, err := o.callersDirectory(ctx)
+	if err != nil {
+		return blocker{}, err
+	}
+	return blocker{o, someShards{o, layout.Shards()}, layout}, nil
 }
 
 func (o blocker) block(ctx context.Context, player string, req *edgereelv1.BlockPlayerRequest) (*edgereelv1.BlockPlayerResponse, error) {
@@ -49,7 +63,11 @@ func (o blocker) block(ctx context.Context, player string, req *edgereelv1.Block
 
 // UnblockPlayer lifts a player's block.
 func (o *operators) UnblockPlayer(ctx context.Context, req *edgereelv1.UnblockPlayerRequest) (*edgereelv1.UnblockPlayerResponse, error) {
-	res, err := blocker{o, o}.order(ctx, req.GetPlayer(), false, &edgereelv1.PlayerOrder{
+	b, err := o.newBlocker(ctx)
+	if err != nil {
+		return nil, err
+	}
+	res, err := b.order(ctx, req.GetPlayer(), false, &edgereelv1.PlayerOrder{
 		Key: req.GetKey(), Person: req.GetPerson(), Reason: req.GetReason(), Change: &edgereelv1.BlockChange{BlockId: req.GetBlockId()},
 	})
 	return &edgereelv1.UnblockPlayerResponse{Wallets: res.GetWallets(), Blocks: res.GetBlocks()}, err
@@ -122,8 +140,8 @@ func unsignedLift() error {
 }
 
 // decidingShard returns the index of the shard that numbers the changes to a player's blocks.
-func (o *operators) decidingShard(shards []router.Shard, found *edgereelv1.FindPlayerResponse) int {
-	home := o.cfg.Router.Slots().OfDirectory(int(found.GetSlot()))
+func (o blocker) decidingShard(shards []router.Shard, found *edgereelv1.FindPlayerResponse) int {
+	home := o.layout.Of(int(found.GetSlot()))
 	return slices.IndexFunc(shards, func(s router.Shard) bool { return s.ID == home.ID })
 }
 
@@ -172,7 +190,7 @@ func activeBlocks(found *edgereelv1.FindPlayerResponse) []*edgereelv1.BlockRecor
 	return slices.DeleteFunc(slices.Clone(found.GetBlocks().GetRecords()), func(b *edgereelv1.BlockRecord) bool { return !b.GetActive() })
 }
 
-// spread records a numbered order in every shard's player directory, and then applies it
+// spread records a numbered order in every shard of the player directory, and then applies it
 // to each of the player's wallets. If some shards are unreachable, it still updates the
 // rest, and returns an error so that the caller retries.
 func (o blocker) spread(ctx context.Context, player string, order *edgereelv1.PlayerOrder) ([]*edgereelv1.BlockedWallet, error) {

@@ -35,7 +35,11 @@ func (o *operators) blockList(ctx context.Context, req *edgereelv1.BlockPlayerRe
 		return nil, api.RefuseFor(refusal.RetryAfter, "overloaded", "this node is blocking too many lists of players at once")
 	}
 	defer o.limits.lists.Leave(ticket)
-	b := blocker{o, &directoryBatcher{shardCaller: o, open: map[uint32]*directoryBatch{}}}
+	b, err := o.newBlocker(ctx)
+	if err != nil {
+		return nil, err
+	}
+	b.directory = &directoryBatcher{shardCaller: b.directory, open: map[uint32]*directoryBatch{}}
 	blocked, errs := make([]*edgereelv1.BlockPlayerResponse, len(players)), make([]error, len(players))
 	var work sync.WaitGroup
 	for i, player := range players {

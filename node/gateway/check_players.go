@@ -24,13 +24,17 @@ func (o outboxes) CheckPlayers(ctx context.Context, req *edgereelv1.CheckPlayers
 	case !o.cfg.Brands.IsSeamless(ctx, operator, true):
 		return nil, invalid("operator %.64q is not seamless", operator)
 	}
-	slots, lookups, places := o.cfg.Router.Slots(), map[uint32][][]byte{}, map[uint32][]int{}
+	directory, err := o.directoryOf(ctx, operator)
+	if err != nil {
+		return nil, err
+	}
+	lookups, places := map[uint32][][]byte{}, map[uint32][]int{}
 	for i, w := range asked {
 		lookup := o.cfg.Directory.Lookup(operator, w.GetPlayer(), w.GetCurrency())
-		id := slots.OfDirectory(int(lookup[0])).ID
+		id := directory.Of(int(lookup[0])).ID
 		lookups[id], places[id] = append(lookups[id], lookup[:]), append(places[id], i)
 	}
-	shards := slots.Shards()
+	shards := directory.Shards()
 	matches, errs := make([]bool, len(asked)), make([]error, len(shards))
 	var work sync.WaitGroup
 	for i, shard := range shards {

@@ -26,17 +26,20 @@ func isDemoLaunch(request any) bool {
 	return ok && launch.GetMode() == "demo"
 }
 
-// demoWallet returns a new wallet ID. It only selects the shard whose leader runs the demo.
-func (g *Gateway) demoWallet(region string) (string, error) {
-	slotMap := g.cfg.Router.Slots()
-	slots := slotMap.Home(region)
-	if region == "" {
-		for _, shard := range slotMap.Shards() {
-			slots = append(slots, slotMap.Home(shard.Home)...)
-		}
+// checkDemoWallet calls check with a new wallet ID, which only selects the shard whose leader runs the demo.
+func (g *Gateway) checkDemoWallet(ctx context.Context, region string, check func(id string) error) error {
+	directory, err := g.callersDirectory(ctx)
+	if err != nil {
+		return err
 	}
-	id, err := (&operators{g}).surrogate(slots, region)
-	return id.String(), err
+	if region == "" {
+		region = anyHome(directory)
+	}
+	id, err := (&operators{g}).surrogate(g.cfg.Router.Slots().Home(region), region)
+	if err != nil {
+		return err
+	}
+	return awaitingProfile(directory, check(id.String()))
 }
 
 // callDemo replaces callShard for a demo.

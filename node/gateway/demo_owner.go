@@ -26,8 +26,11 @@ func (g *Gateway) bindDemo(ctx context.Context, player string, launch *token.Lau
 		}
 		launch.OwnerWallet, launch.OwnerGeneration = wallets[0], generation
 	}
-	person := g.cfg.Directory.Lookup(admitted(ctx).principal.GetOperator(), player, "")
-	found, err := g.readDirectory(ctx, g.cfg.Router.Slots().OfDirectory(int(person[0])), &edgereelv1.ReadDirectoryRequest{Person: person[:]}, leaderFirst)
+	person, shard, err := g.findEntry(ctx, player, "")
+	if err != nil {
+		return err
+	}
+	found, err := g.readDirectory(ctx, shard, &edgereelv1.ReadDirectoryRequest{Person: person[:]}, leaderFirst)
 	if found.GetBlocked() {
 		return api.Refuse("player_blocked", "the operator has blocked this player")
 	}

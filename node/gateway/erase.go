@@ -3,6 +3,7 @@ package gateway
 import (
 	"cmp"
 	"context"
+	"slices"
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
@@ -19,8 +20,11 @@ func (p protection) ErasePlayer(ctx context.Context, req *edgereelv1.ErasePlayer
 	if !p.cfg.Brands.AtLedger7() {
 		return nil, api.Refuse("not_activated", "erasing a player needs ledger version 7")
 	}
-	o := &operators{p.Gateway}
-	e := &erasure{blocker: blocker{o, o}, req: req}
+	b, err := (&operators{p.Gateway}).newBlocker(ctx)
+	if err != nil {
+		return nil, err
+	}
+	e := &erasure{blocker: b, req: req}
 	var errs []error
 	e.found, e.shards, errs = eachShard[edgereelv1.FindPlayerResponse](ctx, e.operators, &edgereelv1.FindPlayerRequest{Player: req.GetPlayer()})
 	if err := cmp.Or(errs...); err != nil {
@@ -99,6 +103,14 @@ func (e *erasure) eraseReasons(ctx context.Context) error {
 	if err := e.routeTo(ctx, e.shards[at], &edgereelv1.EraseReasonsRequest{Erasure: e.req}, e.blocks); err != nil || e.blocks.GetBlocksNumber() == 0 {
 		return err
 	}
+	// A restore, a recovery or an added shard also copies blocks to shards outside the directory.
+	holders := e.layout.Shards()
+	for i, shard := range e.shards {
+		if e.found[i].GetBlocksNumber() != 0 && !slices.ContainsFunc(holders, func(s router.Shard) bool { return s.ID == shard.ID }) {
+			holders = append(holders, shard)
+		}
+	}
+	e.directory = someShards{e.operators, holders}
 	_, err := e.spread(ctx, player, repairOrder(order, e.blocks))
 	return err
 }

@@ -54,9 +54,7 @@ func (l launches) Launch(ctx context.Context, req *edgereelv1.LaunchRequest) (*e
 	}
 	if launch.DemoCurrency != "" {
 		admitted(ctx).principal.Game, admitted(ctx).principal.DemoCurrency = launch.Game, launch.DemoCurrency
-		if launch.Wallet, err = l.demoWallet(req.GetDemoRegion()); err == nil {
-			err = check(launch.Wallet)
-		}
+		err = l.checkDemoWallet(ctx, req.GetDemoRegion(), check)
 	} else if err = l.checkCasinoToken(ctx, login); err == nil {
 		err = l.checkWallet(ctx, req, check)
 	}
@@ -163,8 +161,11 @@ func (l launches) walletInReplica(ctx context.Context, req *edgereelv1.LaunchReq
 	if req.GetCasinoToken() != "" || l.cfg.Directory == nil {
 		return ""
 	}
-	lookup := l.cfg.Directory.Lookup(ClaimsOf(ctx).Operator, req.GetPlayer(), req.GetCurrency())
-	if replica := l.cfg.Replica(l.cfg.Router.Slots().OfDirectory(int(lookup[0])).ID); replica != nil {
+	lookup, shard, err := l.findEntry(ctx, req.GetPlayer(), req.GetCurrency())
+	if err != nil {
+		return ""
+	}
+	if replica := l.cfg.Replica(shard.ID); replica != nil {
 		replica.View(func(sh *wallet.Shard) {
 			if claimed, ok := sh.Claimed(lookup); ok && !claimed.IsZero() {
 				id = claimed.String()
@@ -185,8 +186,12 @@ func (l launches) findWallet(ctx context.Context, req *edgereelv1.LaunchRequest)
 	if err := checkPlayer(player); err != nil {
 		return "", err
 	}
-	lookup, found := l.cfg.Directory.Lookup(ClaimsOf(ctx).Operator, player, currency), &edgereelv1.ClaimResponse{}
-	err := l.routeTo(ctx, l.cfg.Router.Slots().OfDirectory(int(lookup[0])), &edgereelv1.ClaimRequest{Player: player, Currency: currency}, found)
+	_, shard, err := l.findEntry(ctx, player, currency)
+	if err != nil {
+		return "", err
+	}
+	found := &edgereelv1.ClaimResponse{}
+	err = l.routeTo(ctx, shard, &edgereelv1.ClaimRequest{Player: player, Currency: currency}, found)
 	if err == nil && found.GetWallet() == "" {
 		err = api.RefuseWithHint("unknown_wallet", "Open the player's wallet first, or launch a demo.", "player %q has no wallet in %s", player, currency)
 	}

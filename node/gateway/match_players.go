@@ -9,7 +9,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 )
 
-// MatchPlayers needs every shard, because similar IDs have unrelated digests.
+// MatchPlayers needs every shard of the directory, because similar IDs have unrelated digests.
 func (p protection) MatchPlayers(ctx context.Context, req *edgereelv1.MatchPlayersRequest) (*edgereelv1.MatchPlayersResponse, error) {
 	const maxPlayers, maxSimilar = 2000, 4
 	if n := len(req.GetPlayers()); n == 0 || n > maxPlayers || req.GetListId() == "" || len(req.GetListId()) > 64 {
@@ -22,7 +22,11 @@ func (p protection) MatchPlayers(ctx context.Context, req *edgereelv1.MatchPlaye
 		}
 		res.Matches = append(res.Matches, &edgereelv1.PlayerMatch{})
 	}
-	found, _, errs := eachShard[edgereelv1.MatchPlayersResponse](ctx, &operators{p.Gateway}, req)
+	directory, err := p.callersDirectory(ctx)
+	if err != nil {
+		return nil, err
+	}
+	found, _, errs := eachShard[edgereelv1.MatchPlayersResponse](ctx, someShards{&operators{p.Gateway}, directory.Shards()}, req)
 	if err := cmp.Or(errs...); err != nil {
 		if api.DetailOf(err).GetCode() == "unknown_procedure" { // retrying would only delay an exclusion
 			return nil, api.RefuseWithHint("unknown_procedure", "Finish the rolling upgrade.", "a shard's leader runs a release that cannot compare player ids")

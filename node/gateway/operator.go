@@ -41,23 +41,30 @@ func (o *operators) OpenWallet(ctx context.Context, req *edgereelv1.OpenWalletRe
 	if err := o.cfg.Brands.CheckCurrency(ctx, admitted(ctx).principal.GetOperator(), req.GetCurrency()); err != nil {
 		return nil, err
 	}
-	slots := o.cfg.Router.Slots()
+	directory, err := o.callersDirectory(ctx)
+	if err != nil {
+		return nil, err
+	}
+	slots, region := o.cfg.Router.Slots(), req.GetHomeRegion()
+	if region == "" && directory.InArea() {
+		region = anyHome(directory)
+	}
 	lookup := o.cfg.Directory.Lookup(admitted(ctx).principal.GetOperator(), req.GetPlayer(), req.GetCurrency())
 	claim, claimed := &edgereelv1.ClaimRequest{Player: req.GetPlayer(), Currency: req.GetCurrency()}, &edgereelv1.ClaimResponse{}
 	// Only a new wallet needs a home. Without a candidate, the claim only looks the player up.
-	candidate, noCandidate := o.surrogate(slots.Home(req.GetHomeRegion()), req.GetHomeRegion())
+	candidate, noCandidate := o.surrogate(slots.Home(region), region)
 	if noCandidate == nil {
 		claim.Candidate = candidate.String()
-	} else if req.GetHomeRegion() == "" { // this repeats no earlier call
+	} else if region == "" { // this repeats no earlier call
 		return nil, noCandidate
 	}
-	err := o.routeTo(ctx, slots.OfDirectory(int(lookup[0])), claim, claimed)
+	err = o.routeTo(ctx, directory.Of(int(lookup[0])), claim, claimed)
 	// A leader at v0.1.0 has no such lookup, and refuses it as invalid.
 	if noCandidate != nil && (err == nil && claimed.GetWallet() == "" || api.DetailOf(err).GetCode() == string(wallet.CodeInvalid)) {
 		return nil, noCandidate
 	}
 	if err != nil {
-		return nil, err
+		return nil, awaitingProfile(directory, err)
 	}
 	id, err := wallet.ParseID(claimed.GetWallet())
 	if err != nil {
@@ -66,7 +73,7 @@ func (o *operators) OpenWallet(ctx context.Context, req *edgereelv1.OpenWalletRe
 	res, home := &edgereelv1.OpenWalletResponse{}, slots.Of(id.Slot())
 	open := &edgereelv1.OpenClaimedRequest{Wallet: claimed.GetWallet(), Currency: req.GetCurrency()}
 	if err := o.routeTo(ctx, home, open, res); err != nil {
-		return nil, err
+		return nil, awaitingProfile(directory, err)
 	}
 	res.HomeRegion = home.Home
 	return res, o.linkOpened(ctx, req.GetPlayer(), res)
@@ -172,11 +179,14 @@ func (o *operators) IssuePlayerToken(ctx context.Context, req *edgereelv1.IssueP
 // whose response names the right one.
 func (o *operators) belongs(ctx context.Context, held *edgereelv1.Wallet, player string) error {
 	ask := &edgereelv1.ClaimRequest{Player: player, Currency: held.GetCurrency()}
-	slots := o.cfg.Router.Slots()
-	shard := slots.Shards()[0]
+	directory, err := o.callersDirectory(ctx)
+	if err != nil {
+		return err
+	}
+	shard := directory.Of(0)
 	if o.cfg.Directory != nil {
 		lookup := o.cfg.Directory.Lookup(admitted(ctx).principal.GetOperator(), player, held.GetCurrency())
-		shard = slots.OfDirectory(int(lookup[0]))
+		shard = directory.Of(int(lookup[0]))
 	}
 	for range 2 { // the first shard may only redirect
 		claimed := &edgereelv1.ClaimResponse{}
@@ -187,7 +197,7 @@ func (o *operators) belongs(ctx context.Context, held *edgereelv1.Wallet, player
 		if err != nil {
 			return err
 		}
-		if keeps := slots.OfDirectory(int(claimed.GetSlot())); keeps.ID != shard.ID {
+		if keeps := directory.Of(int(claimed.GetSlot())); keeps.ID != shard.ID {
 			shard = keeps
 			continue
 		}

@@ -64,17 +64,21 @@ func (g *Gateway) readDirectory(ctx context.Context, shard router.Shard, req *ed
 // playerWallets returns a player's wallets in all currencies. With an error, it still returns
 // those in the shards that it could read.
 func (g *Gateway) playerWallets(ctx context.Context, player string, fresh freshness) ([]string, error) {
-	operator, slots := admitted(ctx).principal.GetOperator(), g.cfg.Router.Slots()
+	operator := admitted(ctx).principal.GetOperator()
+	directory, err := g.directoryOf(ctx, operator)
+	if err != nil {
+		return nil, err
+	}
 	currencies, lookups := wallet.CurrencyCodes(), map[uint32][][]byte{}
 	for _, added := range g.cfg.Brands.Registered(operator).Currencies() {
 		currencies = append(currencies, added.Code)
 	}
 	for _, currency := range currencies {
 		lookup := g.cfg.Directory.Lookup(operator, player, currency)
-		shard := slots.OfDirectory(int(lookup[0])).ID
+		shard := directory.Of(int(lookup[0])).ID
 		lookups[shard] = append(lookups[shard], lookup[:])
 	}
-	shards := slots.Shards()
+	shards := directory.Shards()
 	found, errs := make([][]string, len(shards)), make([]error, len(shards))
 	var work sync.WaitGroup
 	for i, shard := range shards {

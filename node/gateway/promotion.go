@@ -78,9 +78,12 @@ func (p promotions) recipient(ctx context.Context, wallet, player, currency stri
 	case p.cfg.Directory == nil:
 		return "", absent("the directory of players")
 	}
-	lookup := p.cfg.Directory.Lookup(admitted(ctx).principal.GetOperator(), player, currency)
+	_, shard, err := p.findEntry(ctx, player, currency)
+	if err != nil {
+		return "", err
+	}
 	claimed := &edgereelv1.ClaimResponse{}
-	err := p.routeTo(ctx, p.cfg.Router.Slots().OfDirectory(int(lookup[0])), &edgereelv1.ClaimRequest{Player: player, Currency: currency}, claimed)
+	err = p.routeTo(ctx, shard, &edgereelv1.ClaimRequest{Player: player, Currency: currency}, claimed)
 	if err == nil && claimed.GetWallet() == "" {
 		err = api.Refuse("unknown_player", "player %.128q has no wallet in %.8q", player, currency)
 	}

@@ -17,12 +17,16 @@ func (p protection) SetLimits(ctx context.Context, req *edgereelv1.SetLimitsRequ
 	return res, p.route(ctx, req, res)
 }
 
-// ListBlocks needs every shard, because any of them may know a wallet of the player.
+// ListBlocks needs every shard of the directory, because any of them may know a wallet of the player.
 func (p protection) ListBlocks(ctx context.Context, req *edgereelv1.ListBlocksRequest) (*edgereelv1.ListBlocksResponse, error) {
 	if err := checkPlayer(req.GetPlayer()); err != nil {
 		return nil, err
 	}
-	found, _, errs := eachShard[edgereelv1.FindPlayerResponse](ctx, &operators{p.Gateway}, &edgereelv1.FindPlayerRequest{Player: req.GetPlayer()})
+	directory, err := p.callersDirectory(ctx)
+	if err != nil {
+		return nil, err
+	}
+	found, _, errs := eachShard[edgereelv1.FindPlayerResponse](ctx, someShards{&operators{p.Gateway}, directory.Shards()}, &edgereelv1.FindPlayerRequest{Player: req.GetPlayer()})
 	for i, err := range errs {
 		if err != nil {
 			return nil, err
@@ -41,7 +45,9 @@ func (p protection) ListBlocks(ctx context.Context, req *edgereelv1.ListBlocksRe
 // SignOut updates the wallets that it can reach, even if it then fails because of the others.
 func (p protection) SignOut(ctx context.Context, req *edgereelv1.SignOutRequest) (*edgereelv1.SignOutResponse, error) {
 	switch err := checkPlayer(req.GetPlayer()); {
-	case err != nil:
+	case req.GetWallet() != "" && req.GetPlayer() != "":
+		return nil, invalid("set either wallet or player")
+	case req.GetWallet() == "" && err != nil:
 		return nil, err
 	case req.GetKey() == "" || len(req.GetKey()) > 64 || len(req.GetReason()) > 256:
 		return nil, invalid("key must have 1 to 64 bytes, and reason at most 256")
@@ -49,6 +55,9 @@ func (p protection) SignOut(ctx context.Context, req *edgereelv1.SignOutRequest)
 		return nil, absent("the directory of players")
 	case !p.cfg.Brands.AtLedger7():
 		return nil, api.Refuse("not_activated", "signing a player out needs ledger version 7")
+	case req.GetWallet() != "":
+		ask := &edgereelv1.SignOutWalletRequest{Wallet: req.GetWallet(), Key: req.GetKey(), Reason: req.GetReason()}
+		return &edgereelv1.SignOutResponse{Wallets: []string{req.GetWallet()}}, p.route(ctx, ask, &edgereelv1.SignOutResponse{})
 	}
 	wallets, incomplete := p.playerWallets(ctx, req.GetPlayer(), leaderFirst)
 	errs := make([]error, len(wallets))

@@ -3,7 +3,6 @@ package gateway
 import (
 	"cmp"
 	"context"
-	"math/rand/v2"
 	"slices"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
@@ -40,10 +39,12 @@ func (g *Gateway) storeCasinoToken(ctx context.Context, req *edgereelv1.SetCasin
 
 // openSeamless returns the wallet for a seamless operator's launch, and opens it if necessary.
 func (g *Gateway) openSeamless(ctx context.Context, req *edgereelv1.LaunchRequest) (string, error) {
-	shards := g.cfg.Router.Slots().Shards()
-	anyHome := shards[rand.IntN(len(shards))].Home //nolint:gosec // it only spreads the load
+	directory, err := g.callersDirectory(ctx)
+	if err != nil {
+		return "", err
+	}
 	opened, err := (&operators{g}).OpenWallet(ctx, &edgereelv1.OpenWalletRequest{
-		Player: req.GetPlayer(), Currency: req.GetCurrency(), HomeRegion: cmp.Or(req.GetHomeRegion(), anyHome),
+		Player: req.GetPlayer(), Currency: req.GetCurrency(), HomeRegion: cmp.Or(req.GetHomeRegion(), anyHome(directory)),
 	})
 	return opened.GetWallet().GetWallet(), err
 }

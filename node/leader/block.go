@@ -61,8 +61,14 @@ func (s *Service) findPlayer(ctx context.Context, call *Call, req *edgereelv1.Fi
 	if req.GetOrder() != nil {
 		b := order(call, req.GetOrder())
 		b.Lookup, op = person, b
-		if req.GetOrder().GetUnsigned() && b.Copy == nil {
-			decide = func(sh *wallet.Shard) (*wallet.Result, error) { return nil, checkUnsigned(sh, b) }
+		decide = func(sh *wallet.Shard) (_ *wallet.Result, err error) {
+			if b.Copy == nil && b.Number == 0 {
+				err = s.checkArea(sh, call.Principal.GetOperator(), person)
+			}
+			if err == nil && b.Copy == nil && req.GetOrder().GetUnsigned() {
+				err = checkUnsigned(sh, b)
+			}
+			return nil, err
 		}
 		if b.Change != nil && b.Copy == nil {
 			var err error

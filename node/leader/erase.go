@@ -1,6 +1,7 @@
 package leader
 
 import (
+	"cmp"
 	"context"
 
 	"google.golang.org/protobuf/proto"
@@ -55,8 +56,9 @@ func (s *Service) eraseReasons(ctx context.Context, call *Call, req *edgereelv1.
 	if op.Approver, op.ApproverVerified, err = s.erasureApprover(call, req.GetErasure()); err != nil {
 		return nil, err
 	}
-	_, err = s.commit(ctx, call, wallet.ID(op.Lookup[:16]), func(sh *wallet.Shard) (*wallet.Result, error) { return nil, s.awaitPolicy(sh) },
-		func() (wallet.Op, error) { return op, nil })
+	_, err = s.commit(ctx, call, wallet.ID(op.Lookup[:16]), func(sh *wallet.Shard) (*wallet.Result, error) {
+		return nil, cmp.Or(s.checkArea(sh, call.Principal.GetOperator(), op.Lookup), s.awaitPolicy(sh))
+	}, func() (wallet.Op, error) { return op, nil })
 	if err != nil {
 		return nil, err
 	}

@@ -41,15 +41,19 @@ func (s *Service) claim(ctx context.Context, call *Call, req *edgereelv1.ClaimRe
 	}
 	operator := call.Principal.GetOperator()
 	lookup := wallet.Hash(s.cfg.Directory.Lookup(operator, req.GetPlayer(), req.GetCurrency()))
-	// A request without a candidate wallet ID only looks the player up, so it is
-	// allowed on the wrong shard. The response names the slot of the player's
-	// directory entry, which lets the caller find the right shard.
-	if err := s.checkSlot(s.cfg.OwnsDirectory, wallet.ID(lookup[:16])); err != nil && !candidate.IsZero() {
-		return nil, err
-	}
 	namesPersons := false
 	res, err := s.commit(ctx, call, wallet.ID(lookup[:16]), func(sh *wallet.Shard) (*wallet.Result, error) {
 		namesPersons = sh.Head().Version >= wallet.VersionOf(&wallet.Block{})
+		// A request without a candidate wallet ID only looks the player up, so an operator without
+		// an area may send it to the wrong shard. The response names the slot of the player's
+		// directory entry, which lets the caller find the right shard.
+		check := s.checkClaim
+		if candidate.IsZero() {
+			check = s.checkArea
+		}
+		if err := check(sh, operator, lookup); err != nil {
+			return nil, err
+		}
 		if held, ok := sh.Claimed(lookup); ok || candidate.IsZero() {
 			return &wallet.Result{Effect: wallet.Applied, Wallet: held, Repeat: true}, nil
 		}

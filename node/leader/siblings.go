@@ -42,9 +42,16 @@ func ReadDirectory(sh *wallet.Shard, req *edgereelv1.ReadDirectoryRequest) *edge
 	return res
 }
 
-func (s *Service) readDirectory(_ context.Context, _ *Call, req *edgereelv1.ReadDirectoryRequest) (res proto.Message, _ error) {
-	s.cfg.Group.View(func(sh *wallet.Shard) { res = ReadDirectory(sh, req) })
-	return res, nil
+func (s *Service) readDirectory(_ context.Context, call *Call, req *edgereelv1.ReadDirectoryRequest) (res proto.Message, err error) {
+	s.cfg.Group.View(func(sh *wallet.Shard) {
+		for _, lookup := range append([][]byte{req.GetPerson()}, req.GetLookups()...) {
+			if len(lookup) == len(wallet.Hash{}) {
+				err = cmp.Or(err, s.checkArea(sh, call.Principal.GetOperator(), wallet.Hash(lookup)))
+			}
+		}
+		res = ReadDirectory(sh, req)
+	})
+	return res, err
 }
 
 // linkWallets introduces a wallet to those of its siblings that it does not know yet.

@@ -3,6 +3,8 @@ package leader_test
 import (
 	"testing"
 
+	"google.golang.org/protobuf/proto"
+
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/internal/testkit/oneshard"
 	"github.com/edgereel/edgereel/node/leader"
@@ -26,5 +28,32 @@ func TestClaim_OfAnotherShard(t *testing.T) {
 	}
 	if after, _ := b.Last(); after != before {
 		t.Errorf("%d records were made", after-before)
+	}
+}
+
+// A node that does not know an operator's area yet asks the founding shards.
+func TestDirectory_RefusesEntriesOfAnotherShard(t *testing.T) {
+	for _, shard := range []uint32{oneshard.Number, oneshard.Number + 1} {
+		b := newBench(t, oneshard.Operator, func(cfg *leader.Config) { cfg.OwnsDirectory = func(int) bool { return shard != oneshard.Number } })
+		b.backOffice()
+		area := &wallet.OperatorArea{Name: "eu", Shards: []uint32{shard}}
+		if _, err := b.Apply(&wallet.Operator{Operator: oneshard.Operator, Settings: &wallet.OperatorSettings{Revision: 1, Area: area}}); err != nil {
+			t.Fatal(err)
+		}
+		lookup := b.Directory.Lookup(oneshard.Operator, "ben", "EUR")
+		order := &edgereelv1.PlayerOrder{Key: "k", Person: "bob", Reason: "asked", Play: true, Change: &edgereelv1.BlockChange{}}
+		for _, req := range []proto.Message{
+			&edgereelv1.ClaimRequest{Player: "ben", Currency: "EUR", Candidate: wallet.ID{9}.String()},
+			&edgereelv1.ClaimRequest{Player: "ben", Currency: "EUR"},
+			&edgereelv1.FindPlayerRequest{Player: "ben", Order: order},
+			&edgereelv1.ReadDirectoryRequest{Lookups: [][]byte{lookup[:]}},
+			&edgereelv1.ReadDirectoryRequest{Person: lookup[:]},
+		} {
+			if _, err := serve[proto.Message](b, req, ""); shard != oneshard.Number {
+				refused(t, err, retryable, "not_here")
+			} else if err != nil {
+				t.Errorf("%T in the area's shard: %v", req, err)
+			}
+		}
 	}
 }

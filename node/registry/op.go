@@ -139,6 +139,8 @@ func (op *Op) rulesNeeded() int {
 	switch {
 	case op.SwitchDraws != nil:
 		return drawRules
+	case op.Place != nil && op.Place.Next.Areas != nil:
+		return areaRules
 	case op.Revise != nil && op.Revise.Against != "":
 		return compareRules
 	case op.Revise != nil:

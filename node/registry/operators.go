@@ -42,6 +42,9 @@ func (e *editing) putOperator(op *PutOperator) *Refusal {
 	if current := e.operators[name].Revision(); current != op.Replaces {
 		return refuse(CodeStale, "Read the operator again.", "operator %s is at revision %d", name, current)
 	}
+	if current := e.operators[name]; current != nil && !current.Area().Equal(profile.Area()) {
+		return invalid("operator %s must keep its area, because its player directory never moves", name)
+	}
 	if refusal, ok := errors.AsType[*wallet.Refusal](profile.CheckCurrencies(e.operators)); ok {
 		return invalid("%s", refusal.Detail)
 	}

@@ -20,6 +20,9 @@ type Place struct {
 // previous cluster (see [placement.Resolve]). Callers must not modify it.
 func (s *State) Placement() *placement.Placement { return s.placement }
 
+// KnowsAreas reports whether every voter of the registry can store areas.
+func (s *State) KnowsAreas() bool { return s.rules >= areaRules }
+
 func (e *editing) place(op *Place) *Refusal {
 	next, current := &op.Next, e.placement
 	if current == nil {

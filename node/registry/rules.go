@@ -36,7 +36,7 @@ import (
 // the profiles of ledger version 9, cap rule 2, awards for several claims at once, and language files.
 //
 // Rules 7 added cap rule 3 and the profiles of ledger version 10. They also record what a revision
-// was compared with, and require a new review once that has changed.
+// was compared with, and require a new review once that has changed. A placement can have areas.
 const (
 	firstRules    = 1
 	actorRules    = 3
@@ -48,6 +48,7 @@ const (
 
 	equalShareRules = 7
 	compareRules    = 7
+	areaRules       = 7
 	newestRules     = 7
 )
 

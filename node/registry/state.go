@@ -281,6 +281,10 @@ func (s *State) forLearner(rules uint32) ([]byte, error) {
 	if rules < compareRules {
 		c = *c.withoutComparisons()
 	}
+	if rules < areaRules && c.placement != nil {
+		c.placement = c.placement.Clone()
+		c.placement.Areas = nil
+	}
 	if rules < equalShareRules {
 		c.rules, c.keepsSecondCaps, c.operators = min(c.rules, capRules), false, c.olderOperators((*wallet.Operator).AtVersion9)
 	}

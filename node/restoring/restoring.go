@@ -40,7 +40,11 @@ func (r restoredRegistry) Modules() (digests [][32]byte) {
 func (r restoredRegistry) Placement() *placement.Placement { return r.State().Placement() }
 
 func (r restoredRegistry) Place(next *placement.Placement) error {
-	return r.apply(&registry.Op{Place: &registry.Place{Next: *next}})
+	op := &registry.Op{Place: &registry.Place{Next: *next}}
+	if next.Areas != nil {
+		op.Version = int(registry.SupportedRules())
+	}
+	return r.apply(op)
 }
 
 func (r restoredRegistry) SetTrust(seq uint64, record []byte) error {
@@ -49,7 +53,7 @@ func (r restoredRegistry) SetTrust(seq uint64, record []byte) error {
 
 func (r restoredRegistry) apply(op *registry.Op) error {
 	const firstRulesWithPlacement = 3
-	op.Version, op.ID, op.Person = firstRulesWithPlacement, rand.Text(), "restore"
+	op.Version, op.ID, op.Person = max(op.Version, firstRulesWithPlacement), rand.Text(), "restore"
 	state, result := r.State().Apply(op)
 	if result.Refusal != nil {
 		return result.Refusal

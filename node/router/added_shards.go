@@ -16,7 +16,7 @@ import (
 // A shard that is still being created already owns its slots, but Shards and Home omit it.
 func (m *SlotMap) Placed(p *placement.Placement) *SlotMap {
 	placed := *m
-	placed.shards = slices.Clone(m.shards)
+	placed.shards, placed.areas = slices.Clone(m.shards), p.Areas
 	for _, s := range p.Shards {
 		shard := Shard{ID: s.ID, Home: s.Home, Voters: s.Voters}
 		if i := slices.IndexFunc(m.shards, func(founding Shard) bool { return founding.ID == s.ID }); i >= 0 {
@@ -34,8 +34,8 @@ func (m *SlotMap) Placed(p *placement.Placement) *SlotMap {
 	return &placed
 }
 
-// OfDirectory returns the shard that holds a slot of the player directory. It is always a
-// founding shard.
+// OfDirectory returns the shard that holds a slot of the player directory of an operator without
+// an area. It is always a founding shard.
 func (m *SlotMap) OfDirectory(slot int) Shard { return m.shards[m.founder[slot%wallet.Slots]] }
 
 // givenAway reports whether a request is about a wallet whose slot has been given to another

@@ -29,6 +29,7 @@ type SlotMap struct {
 	// owner and founder index shards. They differ for the slots of added shards.
 	owner, founder [wallet.Slots]int
 	added          bool
+	areas          placement.Areas
 	// creating lists the added shards that are not ready for wallets.
 	creating []uint32
 	// free marks the slots that get no wallets. They do hold player directory entries.

@@ -9,9 +9,9 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 )
 
-// verdictMetrics have a series only on a shard's leader, except for hasLeader.
+// verdictMetrics have a series only on a shard's leader, except for hasLeader and registry.
 type verdictMetrics struct {
-	tolerance, neededRegions, healthy, hasLeader *prometheus.GaugeVec
+	tolerance, neededRegions, healthy, hasLeader, registry *prometheus.GaugeVec
 
 	catchUp catchUpMetrics
 
@@ -27,9 +27,10 @@ func (v *verdictMetrics) create() []prometheus.Collector {
 		neededRegions: gauge("shard_needed_regions", "Regions whose loss would stop the shard. It is exported together with shard_failure_tolerance.", "shard"),
 		healthy:       gauge("shard_voter_healthy", "1 if the shard's leader finds the voter healthy. It is exported together with shard_failure_tolerance.", "shard", "voter"),
 		hasLeader:     gauge("shard_has_leader", "1 if this node's replica knows a leader of the shard.", "shard"),
+		registry:      gauge("registry_has_leader", "1 if this voter's replica of the registry knows a leader. It is 0 in an area that is cut off."),
 		voters:        map[uint32][]string{},
 	}
-	return append(v.catchUp.create(), v.tolerance, v.neededRegions, v.healthy, v.hasLeader)
+	return append(v.catchUp.create(), v.tolerance, v.neededRegions, v.healthy, v.hasLeader, v.registry)
 }
 
 // ShardHealth sets this node's verdict on a shard, which is nil unless it leads the shard.
@@ -66,4 +67,9 @@ func (v *verdictMetrics) setVoters(shard uint32, voters []*edgereelv1.VoterHealt
 // HasLeader sets whether this node's replica of a shard knows a leader.
 func (m *Metrics) HasLeader(shard uint32, known bool) {
 	m.verdict.hasLeader.WithLabelValues(label(shard)).Set(oneIf(known))
+}
+
+// RegistryHasLeader sets whether this node's replica of the registry knows a leader.
+func (m *Metrics) RegistryHasLeader(known bool) {
+	m.verdict.registry.WithLabelValues().Set(oneIf(known))
 }

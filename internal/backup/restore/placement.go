@@ -11,9 +11,13 @@ import (
 )
 
 // spreadShards records the placement that a rebalance would reach, if the plan has more voters
-// than a shard has replicas.
+// than a shard has replicas. It also replaces a placement with areas, whose regions the plan may lack.
 func (r *run) spreadShards(context.Context) error {
-	if len(r.plan.MoreVoters) == 0 {
+	var oldAreas placement.Areas
+	if recorded := r.registry.Placement(); recorded != nil {
+		oldAreas = recorded.Areas
+	}
+	if len(r.plan.MoreVoters) == 0 && oldAreas == nil && r.plan.Areas() == nil {
 		return nil
 	}
 	old, err := r.settings()
@@ -21,7 +25,7 @@ func (r *run) spreadShards(context.Context) error {
 		return err
 	}
 	founders := r.plan.Voters(0)
-	next := &placement.Placement{Cluster: r.plan.Cluster, Seq: 1, Registry: placement.Shard{Voters: founders}}
+	next := &placement.Placement{Cluster: r.plan.Cluster, Seq: 1, Registry: placement.Shard{Voters: founders}, Areas: r.plan.Areas()}
 	if recorded := r.registry.Placement(); recorded != nil {
 		next.Seq, next.LastShard = recorded.Seq+1, recorded.LastShard
 	}
@@ -38,11 +42,35 @@ func (r *run) spreadShards(context.Context) error {
 			regions = append(regions, n.Region)
 		}
 	}
+	keepAreasTogether(next, oldAreas, regions)
 	rehome(next.Shards, func(s *placement.Shard) *string { return &s.Home }, regions)
 	if r.placement, _, err = (placement.Planner{Founders: len(founders)}).Plan(next, placement.Goal{}); err != nil {
 		return err
 	}
 	return r.registry.Place(r.placement)
+}
+
+// keepAreasTogether gives the shards of each old area homes in one area of the new cluster, because
+// a brand's player directory is in them. That is the area with the same name, or else the one with
+// the fewest shards.
+func keepAreasTogether(next *placement.Placement, old placement.Areas, regions []string) {
+	if next.Areas == nil {
+		return
+	}
+	members, load := map[string][]*placement.Shard{}, map[string]int{}
+	for i, s := range next.Shards {
+		members[old[s.Home]] = append(members[old[s.Home]], &next.Shards[i])
+		load[old[s.Home]]++
+	}
+	for _, area := range old.Names() {
+		target := area
+		if !slices.Contains(next.Areas.Names(), area) {
+			target = slices.MinFunc(next.Areas.Names(), func(a, b string) int { return load[a] - load[b] })
+			load[target] += len(members[area])
+		}
+		near := slices.DeleteFunc(slices.Clone(regions), func(region string) bool { return next.Areas[region] != target })
+		rehome(members[area], func(s **placement.Shard) *string { return &(*s).Home }, near)
+	}
 }
 
 // membersOf returns the nodes that get a replica of a group. Every voter has the registry.

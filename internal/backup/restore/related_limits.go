@@ -33,11 +33,13 @@ func (f *foreignLimits) add(s, own *wallet.Shard, mergedSeq uint64) error {
 		}
 		return nil
 	})
-	if err != nil || own == nil { // an added shard has no player directory
+	if err != nil {
 		return err
 	}
 	return s.ScanClaims(func(c wallet.Claim) error {
-		if id, _ := own.Claimed(c.Lookup); id != c.Wallet {
+		if own == nil {
+			f.ownIDs[c.Wallet] = wallet.ID{}
+		} else if id, _ := own.Claimed(c.Lookup); id != c.Wallet {
 			f.ownIDs[c.Wallet] = id
 		}
 		return nil

@@ -96,7 +96,7 @@ func (g *group) look(ctx context.Context) {
 	g.background.collect()
 	g.forgetFutureRequests()
 	_ = g.replica.use(ctx, func(_ context.Context, source Source) error { // the next look notices a withdrawal
-		// One region's voters hold every group, so this order needs few uploading nodes.
+		// One region's voters hold every group of an area, so this order needs few uploading nodes.
 		g.voters = slices.SortedFunc(slices.Values(source.Voters()), func(a, b string) int {
 			return cmp.Or(cmp.Compare(g.RegionOf(a), g.RegionOf(b)), cmp.Compare(a, b))
 		})

@@ -96,7 +96,7 @@ func (n *NodeKeys) build(v *keystore.View, p *placement.Placement) (*backup.Keys
 	k.Tokens, errs[2] = files.Tokens.Encode()
 	k.TrustRecord, errs[3] = json.Marshal(record)
 	k.Settings, errs[4] = yaml.Marshal(settings)
-	k.Plan, errs[5] = n.plan(v)
+	k.Plan, errs[5] = n.plan(v, p.Areas)
 	return k, errors.Join(errs[:]...)
 }
 
@@ -115,7 +115,7 @@ func (n *NodeKeys) completeAddresses(voters []config.Peer) {
 
 // plan takes edges only from node.yaml. An edge can claim any address in gossip, and a restore
 // would issue a certificate for it.
-func (n *NodeKeys) plan(v *keystore.View) ([]byte, error) {
+func (n *NodeKeys) plan(v *keystore.View, areas placement.Areas) ([]byte, error) {
 	cfg, nodes := n.cfg, slices.Clone(n.voters)
 	var voters []string
 	for _, p := range nodes {
@@ -125,6 +125,9 @@ func (n *NodeKeys) plan(v *keystore.View) ([]byte, error) {
 		if voted, _ := v.Votes(p.Node); !voted && !v.Out(p.Node) && !slices.Contains(voters, p.Node) {
 			nodes = append(nodes, p)
 		}
+	}
+	for i, p := range nodes {
+		nodes[i].Area = areas[p.Region]
 	}
 	return provision.StoredPlan(cfg, nodes, voters)
 }

@@ -31,6 +31,7 @@ func AddRules(shard *wallet.Shard, id wallet.ID, sessions []*edgereelv1.Session,
 func (s *Store) Summary(o *wallet.Operator) *edgereelv1.Brand {
 	set := cmp.Or(o.Settings, &wallet.OperatorSettings{})
 	return &edgereelv1.Brand{
+		Area:     cmp.Or(set.Area, &wallet.OperatorArea{}).Name,
 		Operator: o.Operator, Jurisdiction: o.Jurisdiction, MinCycleMs: o.MinCycleMS, SecondApprover: o.SecondApprover,
 		Revision: set.Revision, ChangedAtMs: set.ChangedAtMS, Profile: rulesMessage(set.Rules), HasCatalogue: set.Catalogue != nil,
 		FrameOrigins: set.FrameOrigins, TimeZone: cmp.Or(set.TimeZone, "UTC"),

@@ -21,6 +21,7 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/gamelogic"
+	"github.com/edgereel/edgereel/internal/cluster/placement"
 	"github.com/edgereel/edgereel/internal/cluster/shardsettings"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/registry"
@@ -42,6 +43,10 @@ type Store struct {
 	Registry      Registry
 	// InShards returns the shards' copies of the profiles. It may be nil.
 	InShards func(context.Context) []wallet.Operator
+	// InReplicas returns a profile from any of this node's replicas, or nil. It may be nil.
+	InReplicas func(operator string) *wallet.Operator
+	// Placement returns the newest placement. It may be nil.
+	Placement func() *placement.Placement
 	// Configured lists the operators in node.yaml.
 	Configured []config.Operator
 	Now        func() time.Time
@@ -220,6 +225,9 @@ func (s *Store) next(current *wallet.Operator, c Change) (*wallet.Operator, erro
 		return nil, Unknown(c.Operator)
 	}
 	next, err := s.changed(cmp.Or(current, &wallet.Operator{Operator: c.Operator}), req)
+	if err == nil {
+		err = s.setArea(next, req, current != nil)
+	}
 	switch {
 	case err != nil:
 		return nil, invalid(err)

@@ -77,9 +77,9 @@ func (g AllGroups) Admit(ctx context.Context, node, replaces string) (bool, erro
 }
 
 // groupsFor returns the groups in which an invited voter belongs. Until a placement is
-// recorded, that is all of them.
+// recorded, that is all of them, unless the cluster has areas.
 func (g AllGroups) groupsFor(ctx context.Context, node, replaces string) ([]uint32, error) {
-	if p := g.Service.Roster.Placement.Now(); !p.Recorded() {
+	if p := g.Service.Roster.Placement.Now(); !p.Recorded() && p.Areas == nil {
 		return append(p.ShardIDs(), voters.Registry), nil
 	}
 	return g.Service.Placer.AddHost(ctx, node, replaces)

@@ -24,6 +24,7 @@ func (s *Service) Status(ctx context.Context, req *edgereelv1.StatusRequest) (*e
 		res.Members = append(res.Members, &edgereelv1.Member{
 			Node: m.Node, Region: m.Region, Roles: m.Roles, State: string(m.State), ApiAddress: m.Public, MeshAddress: m.Mesh,
 			Leads: m.Leads, LoadPercent: m.LoadPercent, RoundTripUs: uint32(m.RTT.Microseconds()), Version: m.Build, Draining: &m.Draining,
+			Area: s.Roster.Placement.Now().Areas[m.Region],
 		})
 	}
 	shards := s.Roster.Placement.Now()

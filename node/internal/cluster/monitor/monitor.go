@@ -43,6 +43,8 @@ type Monitor struct {
 	Ready func(shard uint32) error
 	// Verdict judges a group that this node leads.
 	Verdict func(group uint32, voters []string) *edgereelv1.GroupHealth
+	// FollowsRegistry reports whether the registry's replica knows a leader. It is nil without one.
+	FollowsRegistry func() bool
 	// TransferTargets returns the voters that could take over from this node.
 	TransferTargets func(voters []string) []string
 	Gossip          *membership.Membership
@@ -119,6 +121,9 @@ func (m *Monitor) UpdateMetrics() (loadPercent uint32, noLeader []uint32) {
 		waiting := r.Group.Waiting()
 		m.Metrics.Queue(id, waiting)
 		load = max(load, 100*waiting/max(m.QueueSize, 1))
+	}
+	if m.FollowsRegistry != nil {
+		m.Metrics.RegistryHasLeader(m.FollowsRegistry())
 	}
 	m.Metrics.Members(m.Gossip.Counts())
 	return uint32(min(load, 100)), noLeader

@@ -76,7 +76,7 @@ func (s *Service) Rebalance(ctx context.Context, req *edgereelv1.RebalanceReques
 		if after.Plan.ID != req.GetPlanId() {
 			return api.RefuseWithHint("stale", "Review the new plan.", "the cluster has changed since the plan was made")
 		}
-		p.Hosts, p.Plan = after.Hosts, after.Plan
+		p.Hosts, p.Areas, p.Plan = after.Hosts, after.Areas, after.Plan
 		p.Plan.PauseMS = req.GetPauseMs()
 		return nil
 	})
@@ -119,6 +119,9 @@ func (s *Service) plan(ctx context.Context, p *placement.Placement, asked *edger
 	for _, h := range asked.GetHomes() {
 		goal.Homes[h.GetShard()] = h.GetRegion()
 	}
+	if goal.Areas, err = s.areasOf(asked.GetAreas()); err != nil {
+		return nil, err
+	}
 	after, moves, err := planner.Plan(p, goal)
 	if err != nil {
 		return nil, api.Refuse("invalid", "%s", err)
@@ -131,7 +134,11 @@ func (s *Service) plan(ctx context.Context, p *placement.Placement, asked *edger
 	if err := s.CheckBackup(ctx, p, after); err != nil {
 		return nil, api.RefuseWithHint("invalid", backupHint, "%s", err)
 	}
-	sum := sha256.Sum256(fmt.Append(nil, p.Seq, after.Hosts, moves))
+	text := fmt.Append(nil, p.Seq, after.Hosts, moves)
+	if after.Areas != nil {
+		text = fmt.Append(text, after.Areas)
+	}
+	sum := sha256.Sum256(text)
 	after.Plan = placement.Plan{ID: hex.EncodeToString(sum[:6]), Moves: moves}
 	return after, nil
 }
@@ -181,7 +188,7 @@ func placementMessage(p *placement.Placement) *edgereelv1.Placement {
 		m.Shards = append(m.Shards, &edgereelv1.ShardPlacement{Shard: s.ID, HomeRegion: s.Home, Voters: s.Voters, Joining: s.Joining})
 	}
 	for _, h := range p.Hosts {
-		m.Hosts = append(m.Hosts, &edgereelv1.PlacementHost{Node: h.Node, Region: h.Region, Drained: h.Drained})
+		m.Hosts = append(m.Hosts, &edgereelv1.PlacementHost{Node: h.Node, Region: h.Region, Drained: h.Drained, Area: p.Areas[h.Region]})
 	}
 	return m
 }

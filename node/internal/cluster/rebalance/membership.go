@@ -96,12 +96,12 @@ func (s *Service) AddHost(ctx context.Context, node, replaces string) (groups []
 	if _, err := s.askLeader(ctx, request{Op: opAddNonVoter, Group: voters.Registry, Node: node}); err != nil {
 		return nil, err
 	}
-	region := s.roster.RegionOf(node)
+	c := placement.Candidate{Node: node, Region: s.roster.RegionOf(node), Replaces: replaces}
 	err = s.change(ctx, "", "", func(p *placement.Placement) error {
-		p.AddHost(node, region)
+		p.AddCandidate(c)
 		return nil
 	})
-	return s.Planner.GroupsFor(s.now(), placement.Candidate{Node: node, Region: region, Replaces: replaces}), err
+	return s.Planner.GroupsFor(s.now(), c), err
 }
 
 // Rejoins returns the cluster for a [replica.Rejoiner]. A new replica gets a vote only where

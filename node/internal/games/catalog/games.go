@@ -116,7 +116,7 @@ func (c Games) Bootstrap(s *wallet.Shard) []wallet.Op {
 	meta := wallet.Meta{Actor: c.Config.Node, Reason: "bootstrap"}
 	var ops []wallet.Op
 	for _, o := range c.Config.Operators {
-		if _, ok := s.OperatorProfile(o.ID); !ok {
+		if _, ok := s.OperatorProfile(o.ID); !ok && o.Area == "" { // the registry creates an operator with an area
 			ops = append(ops, &wallet.Operator{
 				Meta: meta, Operator: o.ID, Jurisdiction: o.Jurisdiction, MinCycleMS: o.MinCycleMS, SecondApprover: o.SecondApprover,
 			})

@@ -1,0 +1,51 @@
+package registry
+
+import (
+	"bytes"
+	"fmt"
+	"testing"
+
+	"github.com/edgereel/edgereel/internal/cluster/placement"
+	"github.com/edgereel/edgereel/wallet"
+)
+
+func TestOperator_KeepsItsArea(t *testing.T) {
+	state, ops := NewState(), 0
+	apply := func(op Op) *Refusal {
+		ops++
+		op.Version, op.ID, op.Person = op.rulesNeeded(), fmt.Sprint("op-", ops), "ann"
+		next, res := state.Apply(&op)
+		state = next
+		return res.Refusal
+	}
+	put := func(name string, area *wallet.OperatorArea) *Refusal {
+		current := state.Operator(name).Revision()
+		profile := &wallet.Operator{Operator: name, Settings: &wallet.OperatorSettings{Revision: current + 1, Area: area}}
+		return apply(Op{PutOperator: &PutOperator{Profile: wallet.EncodeOp(profile), Replaces: current, Summary: "test"}})
+	}
+	eu := &wallet.OperatorArea{Name: "eu", Shards: []uint32{1, 2}}
+	placed := placement.Placement{Cluster: "c", Seq: 1, Shards: []placement.Shard{{ID: 1, Voters: []string{"a"}}}, Areas: placement.Areas{"eu-a": "eu"}}
+	for _, refusal := range []*Refusal{put("older", nil), apply(Op{Place: &Place{Next: placed}}), put("acme", eu), put("acme", eu)} {
+		if refusal != nil {
+			t.Fatal(refusal)
+		}
+	}
+	for i, refusal := range []*Refusal{
+		put("older", eu), put("acme", nil), put("acme", &wallet.OperatorArea{Name: "eu", Shards: []uint32{1}}),
+		put("new", &wallet.OperatorArea{Name: "eu", Shards: []uint32{2, 1}}), put("new", &wallet.OperatorArea{Name: "eu"}),
+	} {
+		if refusal == nil {
+			t.Errorf("change %d was accepted", i)
+		}
+	}
+	for rules, known := range map[uint32]bool{areaRules: true, areaRules - 1: false} {
+		snapshot, err := state.forLearner(rules)
+		if err != nil {
+			t.Fatal(err)
+		}
+		learned, err := Restore(snapshot)
+		if err != nil || learned.Operator("acme").Area().Equal(eu) != known || bytes.Contains(snapshot, []byte(`"areas"`)) != known {
+			t.Errorf("an edge with the rules %d gets %s: %v", rules, snapshot, err)
+		}
+	}
+}
