@@ -373,7 +373,7 @@ func (p *progress) giveUp(ctx context.Context, op operation) *Error {
 	if p.last.err == nil {
 		p.last = classify(context.Cause(ctx)) // nothing was sent
 	}
-	if p.last.detail.GetCode() == codeNotHere && p.cause.err != nil {
+	if p.last.detail.GetCode() == codeNotHere && p.cause.err != nil || p.last.silent && namesUnreachablePart(p.cause.detail.GetCode()) {
 		p.last = p.cause
 	}
 	effect := NotAppliedRetryable
@@ -381,6 +381,12 @@ func (p *progress) giveUp(ctx context.Context, op operation) *Error {
 		effect = Unknown
 	}
 	return p.fail(effect)
+}
+
+// namesUnreachablePart reports whether a node has said that it cannot reach a part of the cluster.
+// That explains more than the silence of the nodes in that part.
+func namesUnreachablePart(code string) bool {
+	return code == "shards_left" || code == "registry_unavailable" || code == "registry_undecided"
 }
 
 func (p *progress) fail(effect Effect) *Error {
