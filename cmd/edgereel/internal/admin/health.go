@@ -18,6 +18,9 @@ type Health struct {
 	// CanLoseNodes and CanLoseRegions list the voters and regions of which any one may fail now.
 	CanLoseNodes   []string `json:"can_lose_nodes"`
 	CanLoseRegions []string `json:"can_lose_regions"`
+	// CanLoseAreas lists the areas of which any one may fail or be cut off, without stopping the
+	// registry or a shard of another area.
+	CanLoseAreas []string `json:"can_lose_areas,omitempty"`
 	// Unhealthy lists the voters that cannot be counted on.
 	Unhealthy []Unhealthy `json:"unhealthy"`
 	// Unknown lists the shards without a verdict, because no leader responded or a voter runs
@@ -139,9 +142,32 @@ func (v View) Health() Health {
 		}
 	}
 	if len(h.Unknown) == 0 {
-		h.CanLoseNodes, h.CanLoseRegions = nodes.spare(), regions.spare()
+		h.CanLoseNodes, h.CanLoseRegions, h.CanLoseAreas = nodes.spare(), regions.spare(), v.spareAreas(verdicts)
 	}
 	return h
+}
+
+// spareAreas judges each group as if its voters' areas were regions. It returns nil without areas.
+func (v View) spareAreas(verdicts map[uint32]*edgereelv1.GroupHealth) []string {
+	areas := neededSet{}
+	for group, verdict := range verdicts {
+		voters, within := proto.CloneOf(verdict).GetVoters(), map[string]bool{}
+		for _, voter := range voters {
+			area := v.Member(voter.GetNode()).GetArea()
+			voter.Region, within[area] = cmp.Or(area, "region "+voter.GetRegion()), true
+		}
+		var needed []string
+		if group == 0 || len(within) > 1 {
+			needed = health.Judge(voters).GetNeededRegions()
+		}
+		for area := range within {
+			areas.add(area, needed)
+		}
+	}
+	if spare := areas.spare(); len(spare) > 0 {
+		return spare
+	}
+	return nil
 }
 
 func (h *Health) addUnhealthy(voter *edgereelv1.VoterHealth, group uint32) {

@@ -95,6 +95,7 @@ type registryReport struct {
 type memberReport struct {
 	Node        string   `json:"node"`
 	Region      string   `json:"region"`
+	Area        string   `json:"area,omitempty"`
 	Roles       []string `json:"roles"`
 	State       string   `json:"state"` // alive, suspect, dead or left
 	API         string   `json:"api"`   // the address for clients
@@ -208,7 +209,7 @@ func newStatusReport(nodes []admin.Node) (*statusReport, error) {
 // addMember adds a member. r.Shards and r.Registry must already be filled in.
 func (r *statusReport) addMember(view admin.View, x *edgereelv1.Member) {
 	m := memberReport{
-		Node: x.GetNode(), Region: x.GetRegion(), Roles: notNil(x.GetRoles()), State: x.GetState(), API: x.GetApiAddress(),
+		Node: x.GetNode(), Region: x.GetRegion(), Area: x.GetArea(), Roles: notNil(x.GetRoles()), State: x.GetState(), API: x.GetApiAddress(),
 		Mesh: x.GetMeshAddress(), Leads: notNil(x.GetLeads()), LoadPercent: x.GetLoadPercent(), Votes: []uint32{}, Version: x.GetVersion(),
 	}
 	for _, s := range r.Shards {
@@ -295,7 +296,7 @@ func (r *statusReport) print(out io.Writer) error {
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintf(table, "cluster %s\n\nNODE\tREGION\tSTATE\tLEADS\tAPI\tVOTES\tVERSION\tLED/S\tAPPLIED/S\n", r.Cluster)
 	for _, m := range r.Members {
-		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", m.Node, m.Region, m.state(), shardList(m.Leads, " "), m.API, m.votes(), cmp.Or(m.Version, "unknown"), r.loadColumns(m.Node))
+		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", m.Node, inArea(m.Region, m.Area), m.state(), shardList(m.Leads, " "), m.API, m.votes(), cmp.Or(m.Version, "unknown"), r.loadColumns(m.Node))
 	}
 	fmt.Fprintln(table, "\nSHARD\tHOME\tLEADER\tTERM\tSEQUENCE\tLAG\tVOTERS\tOPS/S\tWALLETS\tJOURNAL")
 	for _, s := range r.Shards {
@@ -304,6 +305,9 @@ func (r *statusReport) print(out io.Writer) error {
 	leader := cmp.Or(r.Registry.Leader, "none")
 	fmt.Fprintf(table, "\nrelease registry: leader %s, sequence %d\n", leader, r.Registry.RegistrySeq)
 	fmt.Fprintln(table, r.Health.CanLose())
+	if slices.ContainsFunc(r.Members, func(m memberReport) bool { return m.Area != "" }) {
+		fmt.Fprintln(table, "areas whose loss stops only their own shards:", cmp.Or(strings.Join(r.Health.CanLoseAreas, ", "), "none"))
+	}
 	for _, u := range r.Health.Unhealthy {
 		fmt.Fprintln(table, u)
 	}

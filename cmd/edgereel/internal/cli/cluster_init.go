@@ -43,6 +43,7 @@ type initNodeReport struct {
 	Votes  bool   `json:"votes"`
 	Folder string `json:"folder"`         // the directory to copy to the node's host
 	Zone   string `json:"zone,omitempty"` // present if the plan gives the node a zone
+	Area   string `json:"area,omitempty"` // present if the node's region is in an area
 }
 
 // Help is shown by --help.
@@ -62,7 +63,7 @@ A plan looks like this:
   approvals: by-token
   checks: {suspend_overpaying: true}
   operators:
-    - {id: acme, jurisdiction: MT}
+    - {id: acme, jurisdiction: TEST}
   nodes:
     - {node: eu-west-1, region: eu-west, address: "10.0.1.10:7443"}
     - {node: us-east-1, region: us-east, address: "10.0.2.10:7443"}
@@ -80,6 +81,10 @@ is found to overpay takes no new rounds.
 All nodes vote, unless "voters" lists a subset. Use three voters in three regions,
 or five as 2+2+1. A node may have a "zone"; two voters in one region must not share
 a zone.
+
+For players on several continents, give each voter and each operator an "area". An
+area needs voters in three or more regions that are near each other, and keeps its
+shards among them. See docs/operate/areas.md.
 
 "shards" is the number of wallet shards: at least one for each voting region, at
 most 48, and by default four for each. A cluster grows by moving whole shards.
@@ -149,7 +154,7 @@ func writeClusterFile(made provision.Folder, plan provision.Plan, now time.Time)
 	}
 	file := &clusterfile.File{CA: filepath.Join("ca", filepath.Base(made.CA())), Players: []clusterfile.Player{}}
 	for _, n := range plan.Nodes {
-		report.Nodes = append(report.Nodes, initNodeReport{n.Node, n.Region, slices.Contains(plan.AllVoters(), n.Node), made.Node(n.Node), n.Zone})
+		report.Nodes = append(report.Nodes, initNodeReport{n.Node, n.Region, slices.Contains(plan.AllVoters(), n.Node), made.Node(n.Node), n.Zone, plan.Areas()[n.Region]})
 		cfg, err := config.Read(made.Config(n.Node))
 		if err != nil {
 			return nil, err
@@ -183,7 +188,7 @@ func (r *initReport) write(out io.Writer) error {
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintf(table, "Cluster %s is ready to be started.\n\nNODE\tREGION\tVOTES\tDIRECTORY\n", r.Cluster)
 	for _, n := range r.Nodes {
-		place := n.Region
+		place := inArea(n.Region, n.Area)
 		if n.Zone != "" {
 			place += ", zone " + n.Zone
 		}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
@@ -26,6 +27,7 @@ type clusterRebalance struct {
 	Undrain   []string          `help:"Let these drained voters hold shards again." placeholder:"NODE"`
 	Home      map[uint32]string `help:"Change a shard's home region." mapsep:"," placeholder:"SHARD=REGION"`
 	AddShards map[string]uint8  `help:"Add shards for new wallets of a home region." mapsep:"," placeholder:"REGION=COUNT"`
+	Area      map[string]string `help:"Put regions into an area, for good. Repeatable." mapsep:"none" placeholder:"NAME=REGION,..."`
 	Replicas  uint32            `help:"Voters per shard, 3 or 5 (default: as now)." placeholder:"N"`
 	Pause     time.Duration     `help:"Pause between two shards, at most 1h." default:"5s" placeholder:"DURATION"`
 	Within    time.Duration     `help:"Stop waiting after this time. The moves continue." default:"24h" placeholder:"DURATION" name:"timeout" aliases:"within"`
@@ -35,7 +37,8 @@ type clusterRebalance struct {
 func (*clusterRebalance) Help() string {
 	return `Prints a plan that spreads the shards and their leaders evenly over the voters of
 each region. With --yes, the cluster then moves one replica at a time while players
-play. To add voters first, use edgereel cluster invite --empty.
+play. To add voters first, use edgereel cluster invite --empty. A shard whose home is
+in an area keeps all its voters there.
 
 The moves continue if this command or a node stops. Run the command again to follow
 them. See docs/operate/members.md.
@@ -47,7 +50,8 @@ Examples:
   edgereel cluster rebalance --dry-run
   edgereel cluster rebalance --yes --pause 1m
   edgereel cluster rebalance --drain eu-west-2,us-east-2,ap-south-2 --yes
-  edgereel cluster rebalance --add-shards sa-east=2 --home 4=sa-east --json`
+  edgereel cluster rebalance --add-shards sa-east=2 --home 4=sa-east --json
+  edgereel cluster rebalance --area ap=ap-south,ap-east,ap-north --add-shards ap-south=4`
 }
 
 func (c *clusterRebalance) goal() (goal *edgereelv1.RebalanceGoal, given bool) {
@@ -58,7 +62,11 @@ func (c *clusterRebalance) goal() (goal *edgereelv1.RebalanceGoal, given bool) {
 	for _, region := range slices.Sorted(maps.Keys(c.AddShards)) {
 		goal.AddShards = append(goal.AddShards, slices.Repeat([]string{region}, int(c.AddShards[region]))...)
 	}
-	return goal, len(c.Drain)+len(c.Undrain)+len(c.Home)+len(c.AddShards) > 0 || c.Replicas != 0
+	for _, name := range slices.Sorted(maps.Keys(c.Area)) {
+		regions := strings.FieldsFunc(c.Area[name], func(r rune) bool { return r == ',' || r == ' ' })
+		goal.Areas = append(goal.Areas, &edgereelv1.Area{Name: name, Regions: regions})
+	}
+	return goal, len(c.Drain)+len(c.Undrain)+len(c.Home)+len(c.AddShards)+len(c.Area) > 0 || c.Replicas != 0
 }
 
 // Run plans, starts, follows or cancels a rebalance.
@@ -116,6 +124,10 @@ func (c *clusterRebalance) start(ctx context.Context, h *admin.Client) (*rebalan
 	report = newRebalanceReport(rebalancePlanned, plan.GetPlanId(), plan.GetMoves(), plan.GetAfter())
 	for _, region := range formerHomes(plan) {
 		h.Tell("warning: no shard will have its home in %s, so OpenWallet will refuse that home_region for new wallets", region)
+	}
+	report.setsAreas = len(c.Area) > 0
+	if splitsDirectories(plan) {
+		h.Tell("warning: the existing brands keep their player directory on shards in several areas, so their launches, new wallets and blocks will need all of those areas")
 	}
 	switch {
 	case !c.Yes:
@@ -189,4 +201,23 @@ func formerHomes(plan *edgereelv1.PlanRebalanceResponse) []string {
 		delete(homes, s.GetHomeRegion())
 	}
 	return slices.Sorted(maps.Keys(homes))
+}
+
+// splitsDirectories reports whether a plan moves shards that had no area into areas, and not all of
+// them into the same one.
+func splitsDirectories(plan *edgereelv1.PlanRebalanceResponse) bool {
+	areaOf := func(p *edgereelv1.Placement, shard int) string {
+		for _, h := range p.GetHosts() {
+			if h.GetRegion() == p.GetShards()[shard].GetHomeRegion() {
+				return h.GetArea()
+			}
+		}
+		return ""
+	}
+	moves, areas := false, map[string]bool{}
+	for i := range plan.GetBefore().GetShards() { // added shards come last
+		after := areaOf(plan.GetAfter(), i)
+		moves, areas[after] = moves || after != areaOf(plan.GetBefore(), i), true
+	}
+	return moves && len(areas) > 1
 }

@@ -27,6 +27,8 @@ type rebalanceReport struct {
 	Done   int               `json:"done"`  // the number of finished moves
 	Hosts  []placedHost      `json:"hosts"` // the voters after the moves
 	seq    uint64
+	// setsAreas is true for a plan that changes the placement even without moves.
+	setsAreas bool
 }
 
 // shardMoveReport is one step of a plan.
@@ -50,6 +52,7 @@ type placedHost struct {
 	HomeShards []uint32 `json:"home_shards"` // those whose home is its region, which it normally leads
 	Registry   bool     `json:"registry"`    // it votes in the registry
 	Drained    bool     `json:"drained"`
+	Area       string   `json:"area,omitempty"`
 }
 
 func newProgressReport(now *edgereelv1.GetPlacementResponse) *rebalanceReport {
@@ -68,7 +71,7 @@ func newRebalanceReport(state, plan string, moves []*edgereelv1.ShardMove, p *ed
 		r.Moves = append(r.Moves, shardMoveReport{m.GetShard(), m.GetFrom(), m.GetTo(), m.GetHomeRegion(), notNil(m.GetCreateOn())})
 	}
 	for _, h := range p.GetHosts() {
-		host := placedHost{h.GetNode(), h.GetRegion(), []uint32{}, []uint32{}, slices.Contains(p.GetRegistryVoters(), h.GetNode()), h.GetDrained()}
+		host := placedHost{h.GetNode(), h.GetRegion(), []uint32{}, []uint32{}, slices.Contains(p.GetRegistryVoters(), h.GetNode()), h.GetDrained(), h.GetArea()}
 		for _, s := range p.GetShards() {
 			if !slices.Contains(s.GetVoters(), host.Node) {
 				continue
@@ -91,7 +94,7 @@ func (r *rebalanceReport) printMoves(out io.Writer) {
 func (r *rebalanceReport) print(out io.Writer) error {
 	summary := fmt.Sprintf("The rebalance is %s. Moves made: %d.", r.State, r.Done)
 	switch {
-	case len(r.Moves) == 0 && r.State != rebalanceCanceled:
+	case len(r.Moves) == 0 && r.State != rebalanceCanceled && !r.setsAreas:
 		summary = "There is nothing to move."
 	case r.State == rebalancePlanned:
 		r.printMoves(out)
@@ -111,7 +114,7 @@ func (r *rebalanceReport) print(out io.Writer) error {
 		} else if h.Drained && len(h.Shards) == 0 && r.State != rebalancePlanned {
 			empty = append(empty, h.Node)
 		}
-		fmt.Fprintf(table, "%s\t%s\t%d\t%d\t%s\n", h.Node, h.Region, len(h.Shards), len(h.HomeShards), role)
+		fmt.Fprintf(table, "%s\t%s\t%d\t%d\t%s\n", h.Node, inArea(h.Region, h.Area), len(h.Shards), len(h.HomeShards), role)
 	}
 	if len(drained) > 0 && r.State != rebalanceFinished {
 		fmt.Fprintf(table, "\nPlans keep shards off drained voters until you name them with --undrain: %s\n", strings.Join(drained, ", "))
@@ -121,4 +124,12 @@ func (r *rebalanceReport) print(out io.Writer) error {
 		fmt.Fprintf(table, "Drained, and ready for edgereel cluster revoke node: %s\n", strings.Join(empty, ", "))
 	}
 	return table.Flush()
+}
+
+// inArea returns the text of a REGION column.
+func inArea(region, area string) string {
+	if area == "" {
+		return region
+	}
+	return area + "/" + region
 }

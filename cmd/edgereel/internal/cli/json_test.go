@@ -82,7 +82,7 @@ func outputs() map[string]any {
 		"cluster-status": status,
 		"cluster-init": &initReport{
 			Schema: 1, Cluster: "prod", ClusterFile: "/prod/cluster.json", Authority: "/prod/ca", ExpiresAtMS: 1_805_512_436_000,
-			Nodes: []initNodeReport{{"eu-west-1", "eu-west", true, "/prod/nodes/eu-west-1", "eu-west-1a"}},
+			Nodes: []initNodeReport{{"eu-west-1", "eu-west", true, "/prod/nodes/eu-west-1", "eu-west-1a", "eu"}},
 		},
 		"cluster-certificate": &certificateReport{1, "prod", "eu-west-1", "/prod/nodes/eu-west-1/node.pem", 1_805_512_436_000, "/prod/ca.of-prod-1"},
 		"node-wrap": &wrapReport{
@@ -108,7 +108,7 @@ func outputs() map[string]any {
 			Check: "node us-east-1", State: finding.Failed, Says: "its host is up, but no process listens at 10.0.2.10:7443",
 			Do: "start the node; the end of its log shows why it exited",
 		}}},
-		"cluster-rebalance": &rebalanceReport{Schema: 1, State: rebalancePlanned, Plan: "5f0c2a9be417", Moves: []shardMoveReport{{4, "eu-west-1", "eu-west-2", "", []string{}}}, Hosts: []placedHost{{"eu-west-2", "eu-west", []uint32{4}, []uint32{4}, false, false}}},
+		"cluster-rebalance": &rebalanceReport{Schema: 1, State: rebalancePlanned, Plan: "5f0c2a9be417", Moves: []shardMoveReport{{4, "eu-west-1", "eu-west-2", "", []string{}}}, Hosts: []placedHost{{"eu-west-2", "eu-west", []uint32{4}, []uint32{4}, false, false, "eu"}}},
 		"cluster-invite":    &inviteReport{1, "eu-west-2", 1_805_512_436_000, "edgereel1.e30.eyJhbGciOiJFZERTQSJ9.e30.c2ln"},
 		"node-join":         &nodeJoinReport{1, "prod", "eu-west-2", true, "/var/lib/edgereel/node.yaml"},
 		"cluster-login":     &loginReport{1, "prod", "/prod/cluster.json", "ann", []string{"auditor"}, 1_805_512_436_000},

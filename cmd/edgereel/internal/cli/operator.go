@@ -147,7 +147,8 @@ func (o *brandFlags) addTo(req *edgereelv1.SetBrandRequest) (err error) {
 
 type operatorCreate struct {
 	brandFlags
-	Seamless bool `help:"The casino keeps its players' balances. This can never change."`
+	Seamless bool   `help:"The casino keeps its players' balances. This can never change."`
+	Area     string `help:"Area that holds the player directory, if the cluster has areas. This can never change." placeholder:"NAME"`
 }
 
 // Help is shown by --help.
@@ -164,7 +165,8 @@ docs/casino/seamless-wallet.md.
 Examples:
   edgereel operator create acme-uk --profile GB --time-zone Europe/London --reason "contract 12"
   edgereel operator create acme-mt --jurisdiction MT --reason "contract 13" --json
-  edgereel operator create acme-se --jurisdiction SE --seamless --reason "contract 14"`
+  edgereel operator create acme-se --jurisdiction SE --seamless --reason "contract 14"
+  edgereel operator create acme-nj --jurisdiction US-NJ --area us --reason "contract 15"`
 }
 
 // Run creates the operator.
@@ -176,7 +178,7 @@ func (o *operatorCreate) Run(ctx context.Context, std *streams) error {
 	if err := o.addTo(req); err != nil {
 		return err
 	}
-	req.Create, req.Seamless = true, o.Seamless
+	req.Create, req.Seamless, req.Area = true, o.Seamless, o.Area
 	return o.setBrand(ctx, std, req, "created operator")
 }
 

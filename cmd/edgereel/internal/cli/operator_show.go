@@ -43,6 +43,7 @@ type brandReport struct {
 	OutboxHeld bool `json:"outbox_held,omitempty"` // true if this cluster does not call the casino's wallet until it is resumed
 
 	Languages []string `json:"languages,omitempty"` // the tags of the operator's language files
+	Area      string   `json:"area,omitempty"`      // the area that holds its player directory
 }
 
 type currencyReport struct {
@@ -68,7 +69,7 @@ func newBrandsReport(brands ...*edgereelv1.Brand) *brandsReport {
 			MinCycleMS: b.GetMinCycleMs(), SecondApprover: b.GetSecondApprover(), FrameOrigins: append([]string{}, b.GetFrameOrigins()...),
 			TimeZone: b.GetTimeZone(), AbandonedAfterMS: b.GetAbandonedAfterMs(), RealityCheckIntervalMS: b.GetRealityCheckIntervalMs(),
 			HasCatalogue: b.GetHasCatalogue(), Currencies: newCurrencyReports(b), Seamless: b.GetSeamless(), OutboxHeld: b.GetOutboxHeld(),
-			Languages: b.GetLanguages(),
+			Languages: b.GetLanguages(), Area: b.GetArea(),
 		})
 	}
 	return report
@@ -132,6 +133,9 @@ func printBrand(out io.Writer, b *edgereelv1.Brand) error {
 		{"reality check", interval(b.GetRealityCheckIntervalMs(), "none")},
 	} {
 		fmt.Fprintf(out, "%-16s %v\n", row[0], row[1])
+	}
+	if b.GetArea() != "" {
+		fmt.Fprintf(out, "%-16s %s\n", "area", b.GetArea())
 	}
 	if len(b.GetLanguages()) > 0 {
 		fmt.Fprintf(out, "%-16s %s\n", "language files", languageList(b))

@@ -12,7 +12,8 @@ import (
 
 type playerSignOut struct {
 	reachFlags
-	Player string `arg:"" help:"Player id, as passed to OpenWallet."`
+	Player string `arg:"" optional:"" help:"Player id, as passed to OpenWallet."`
+	Wallet string `help:"Sign out of only this wallet, instead of naming the player." placeholder:"ID"`
 	Reason string `help:"Reason to record in the ledger." placeholder:"TEXT"`
 	Key    string `help:"Idempotency key (default: a new key)." placeholder:"ID"`
 }
@@ -21,6 +22,9 @@ type playerSignOut struct {
 func (*playerSignOut) Help() string {
 	return `Revokes the player's tokens and launch URLs in all their wallets. Open rounds stay
 open, and a new launch continues them.
+
+With --wallet, only that wallet's shard is needed. Use it to stop a player whose wallet
+is in an area that is cut off from the brand's own.
 
 Exit codes: 0 done, 1 failed or the player has no wallet, 2 usage.
 
@@ -37,12 +41,15 @@ type signOutReport struct {
 
 // Run signs the player out.
 func (p *playerSignOut) Run(ctx context.Context, std *streams) error {
+	if (p.Player == "") == (p.Wallet == "") {
+		return usage("pass either a player id or --wallet")
+	}
 	file, c, err := p.openAsOperator(ctx)
 	if err != nil {
 		return err
 	}
 	defer closeClient(c)
-	res, err := c.Operator(file.OperatorToken).SignOut(ctx, &edgereelv1.SignOutRequest{Player: p.Player, Key: cmp.Or(p.Key, rand.Text()), Reason: p.Reason})
+	res, err := c.Operator(file.OperatorToken).SignOut(ctx, &edgereelv1.SignOutRequest{Player: p.Player, Wallet: p.Wallet, Key: cmp.Or(p.Key, rand.Text()), Reason: p.Reason})
 	switch {
 	case err != nil:
 		return err
@@ -52,6 +59,6 @@ func (p *playerSignOut) Run(ctx context.Context, std *streams) error {
 	case p.JSON:
 		return printJSON(std.out, &signOutReport{1, p.Player, res.GetWallets()})
 	}
-	_, err = fmt.Fprintf(std.out, "Signed %s out of %s.\n", printable(p.Player), strings.Join(res.GetWallets(), ", "))
+	_, err = fmt.Fprintf(std.out, "Signed %s out of %s.\n", cmp.Or(printable(p.Player), "the player"), strings.Join(res.GetWallets(), ", "))
 	return err
 }
