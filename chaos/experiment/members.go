@@ -135,7 +135,7 @@ func (r *run) members() []scenario.Member {
 		if r.isAbsent(n.Name) {
 			continue
 		}
-		m := scenario.Member{Node: n.Name, Region: n.Region, Votes: votes[n.Name], Answered: answered[n.Name]}
+		m := scenario.Member{Node: n.Name, Region: n.Region, Area: r.cfg.Scenario.Target.AreaOf(n.Region), Votes: votes[n.Name], Answered: answered[n.Name]}
 		m.LeadsRegistry = registryVotes[n.Name] > len(answers)/2
 		for _, old := range r.seen {
 			if old.Node == n.Name && m.Votes == nil {

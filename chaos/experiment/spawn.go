@@ -79,7 +79,7 @@ func (r *run) spawn(ctx context.Context) (err error) {
 	}
 	in.cluster, err = processes.New(processes.Config{
 		Name: spawnedName, Dir: filepath.Join(in.scratch, "cluster"), Executable: r.cfg.Executable, Regions: t.Regions, Nodes: t.Nodes, Shards: t.Shards,
-		Faults: NeedsFaults(r.cfg.Scenario), Collector: traces, RTPMargin: margin, Spread: t.Spread, TCP: has("block_udp"), GamesURL: gamesURL,
+		Faults: NeedsFaults(r.cfg.Scenario), Collector: traces, RTPMargin: margin, Spread: t.Spread, Areas: t.Areas, TCP: has("block_udp"), GamesURL: gamesURL,
 		Apart: has("join_twice") || has("replaced_node") || has("key_service_down") || has(faultGrow), Spares: has(faultGrow), SeamlessWallets: wallets,
 		Rand: rand.New(rand.NewPCG(r.cfg.Seed, 1)), //nolint:gosec // not security-sensitive
 	})

@@ -44,6 +44,9 @@ type Config struct {
 	// Spread places the voters of different shards on different nodes where possible.
 	// By default all shards have the same voters. See scenario.Target.
 	Spread bool
+	// Areas lists the regions of each area, if the cluster has any. Every node then votes, and the
+	// operator is in the area of the first region.
+	Areas map[string][]string
 	// Spares reserves one more host in each region. See [Cluster.Spares].
 	Spares bool
 	// TCP lets players also connect over TCP. Injected network faults do not affect

@@ -58,7 +58,7 @@ func plan(cfg Config) ([]*member, error) {
 // files writes the configuration, keys and certificates. Each node is advertised under
 // its proxy address.
 func (c *Cluster) files() error {
-	target := scenario.Target{Regions: c.cfg.Regions, Nodes: c.cfg.Nodes, Spread: c.cfg.Spread}
+	target := scenario.Target{Regions: c.cfg.Regions, Nodes: c.cfg.Nodes, Spread: c.cfg.Spread, Areas: c.cfg.Areas}
 	p := provision.Plan{Cluster: c.cfg.Name, Shards: c.cfg.Shards, Apart: c.cfg.Apart, Voters: func(shard int) []string {
 		if shard == 0 {
 			return target.Voters()
@@ -66,7 +66,7 @@ func (c *Cluster) files() error {
 		return target.ShardVoters(shard)
 	}}
 	cfg := config.Config{
-		Operators: []config.Operator{{ID: operatorName, Jurisdiction: "test"}},
+		Operators: []config.Operator{{ID: operatorName, Jurisdiction: "test", Area: target.AreaOf(c.cfg.Regions[0])}},
 		Raft:      c.cfg.Raft,
 		Traffic:   c.cfg.Traffic,
 		Browser:   config.Browser{GamesURL: c.cfg.GamesURL},
@@ -84,8 +84,12 @@ func (c *Cluster) files() error {
 		}
 		cfg.Addresses = config.Addresses{Public: m.real.String(), Admin: m.admin.String()}
 		p.Nodes = append(p.Nodes, provision.Node{
-			Peer: config.Peer{Node: m.name, Region: m.region, Mesh: m.front.String(), Public: m.front.String()}, Config: cfg,
+			Peer: config.Peer{Node: m.name, Region: m.region, Mesh: m.front.String(), Public: m.front.String(), Area: target.AreaOf(m.region)}, Config: cfg,
 		})
+	}
+	if len(c.cfg.Areas) > 0 {
+		p.Voters = nil // all nodes
+		p.PlaceInAreas(p.AllVoters())
 	}
 	var err error
 	if c.made, err = provision.Prepare(provision.Folder(c.cfg.Dir), p, time.Now()); err != nil {

@@ -91,6 +91,7 @@ func (c *checker) target() {
 	if total > maxNodes {
 		c.bad(0, "target: %d nodes are more than %d", total, maxNodes)
 	}
+	c.areas()
 	c.network()
 }
 
@@ -151,6 +152,9 @@ func (c *checker) selector(line int, s Selector) {
 	if s.Region != "" && !slices.Contains(c.Target.Regions, s.Region) {
 		c.bad(line, "no region %q in the target", s.Region)
 	}
+	if s.Area != "" && c.Target.Areas[s.Area] == nil {
+		c.bad(line, "no area %q in the target", s.Area)
+	}
 	if int(s.Shard) > c.Target.Shards {
 		c.bad(line, "no shard %d in the target", s.Shard)
 	}
@@ -180,6 +184,8 @@ func (c *checker) most(s Selector) (nodes, regions int) {
 	nodes, regions = c.nodes(s.Region), len(c.Target.Regions)
 	if s.Region != "" {
 		regions = 1
+	} else if s.Area != "" {
+		nodes = len(c.Target.Areas[s.Area])
 	}
 	if s.Node != "" || s.Role == roleRegistry {
 		return 1, 1
@@ -197,13 +203,14 @@ func (c *checker) most(s Selector) (nodes, regions int) {
 }
 
 // radius checks that overlapping faults stay within the scenario's BlastRadius and
-// leave a quorum. The quorum check assumes that each shard has min(nodes, 5) voters
-// and that every affected node is one of them.
+// leave a quorum. The quorum check assumes that each shard has min(nodes, 5) voters, or
+// those of its area, and that every affected node there is one of them.
 func (c *checker) radius() {
 	type span struct {
 		from, to       time.Duration
 		nodes, regions int
 		line           int
+		fault          Injection
 	}
 	var spans []span
 	for _, i := range c.Plan() {
@@ -211,15 +218,25 @@ func (c *checker) radius() {
 			continue
 		}
 		nodes, regions := c.most(i.Whom)
-		spans = append(spans, span{i.At, i.At + i.For, nodes, regions, i.Line})
+		spans = append(spans, span{i.At, i.At + i.For, nodes, regions, i.Line, i})
 	}
-	voters := min(c.nodes(""), 5)
+	voters, areas := min(c.nodes(""), 5), []string{""}
+	if len(c.Target.Areas) > 0 {
+		voters, areas = regionsPerArea, slices.Collect(maps.Keys(c.Target.Areas))
+	}
 	told := map[int]bool{}
 	for _, s := range spans {
-		nodes, regions := 0, 0
+		nodes, regions, votes, votesIn := 0, 0, 0, map[string]int{}
 		for _, other := range spans {
-			if other.from <= s.from && s.from < other.to {
-				nodes, regions = nodes+other.nodes, regions+other.regions
+			if other.from > s.from || s.from >= other.to {
+				continue
+			}
+			nodes, regions = nodes+other.nodes, regions+other.regions
+			for _, area := range areas {
+				if c.threatens(other.fault, area) {
+					votesIn[area] += other.nodes
+					votes = max(votes, votesIn[area])
+				}
 			}
 		}
 		if told[s.line] {
@@ -229,9 +246,9 @@ func (c *checker) radius() {
 		case nodes > c.BlastRadius.Nodes && c.BlastRadius.Regions == 0, c.BlastRadius.Regions > 0 && regions > c.BlastRadius.Regions:
 			told[s.line] = true
 			c.bad(s.line, "up to %d nodes in %d regions would fail at once, but the blast radius allows %d and %d", nodes, regions, c.BlastRadius.Nodes, c.BlastRadius.Regions)
-		case nodes > (voters-1)/2 && !c.BlastRadius.AllowQuorumLoss:
+		case votes > (voters-1)/2 && !c.BlastRadius.AllowQuorumLoss:
 			told[s.line] = true
-			c.bad(s.line, "up to %d of %d voters would fail at once, which leaves no quorum; set blast_radius.allow_quorum_loss if this is intended", nodes, voters)
+			c.bad(s.line, "up to %d of %d voters would fail at once, which leaves no quorum; set blast_radius.allow_quorum_loss if this is intended", votes, voters)
 		}
 	}
 }

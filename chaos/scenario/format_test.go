@@ -19,7 +19,7 @@ A scenario is one YAML document. Unknown keys are rejected. Related keys are des
 const formatRules = `
 Leaders are looked up when a fault is due. A fault that would have no effect is rejected, such as one on the link from a node to itself, a loss of 0 % or a delay below 1 ms.
 
-Faults that hit more nodes at once than the blast radius allows, or a majority of the (at most five) voters without ` + "`allow_quorum_loss`" + `, are rejected before any node starts. Each selector counts as the maximum number of nodes that it could match.
+Faults that hit more nodes at once than the blast radius allows, or a majority of the (at most five) voters without ` + "`allow_quorum_loss`" + `, are rejected before any node starts. Each selector counts as the maximum number of nodes that it could match. With areas, the voters of each area are counted separately, and a link between two areas takes no vote.
 
 The target's links are not faults, and do not count toward the blast radius. A fault adds to them, and healing it restores them. The players' links get only the round trips.
 

@@ -22,10 +22,11 @@ func (t *Target) applyProfile() {
 	if t.RTT == nil {
 		t.RTT = map[string]Duration{}
 	}
-	for j, b := range continents.Regions {
-		for i, a := range continents.Regions[:j] {
+	known := slices.Concat(continents.AreaRegions[:]...)
+	for j, b := range known {
+		for _, a := range known[:j] {
 			if slices.Contains(t.Regions, a) && slices.Contains(t.Regions, b) && !t.hasRTT(a, b) {
-				t.RTT[a+"/"+b] = Duration(continents.RTT(i, j))
+				t.RTT[a+"/"+b] = Duration(2 * continents.AreaPath(a, b).Delay)
 			}
 		}
 	}

@@ -174,6 +174,9 @@ const (
 
 func (s *Scenario) setDefaults() {
 	if len(s.Target.Regions) == 0 {
+		s.Target.Regions = s.Target.areaRegions()
+	}
+	if len(s.Target.Regions) == 0 {
 		s.Target.Regions = []string{"eu-west", "us-east", "ap-south"}
 	}
 	if len(s.Target.Nodes) == 0 {

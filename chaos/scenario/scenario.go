@@ -36,6 +36,9 @@ type Target struct {
 	// per region. The default is three regions with one node each.
 	Regions []string `yaml:"regions,flow"`
 	Nodes   []int    `yaml:"nodes,flow"`
+	// Areas gives each area its three regions, with one node each, such as eu: [eu-west, eu-central,
+	// eu-north]. Use it instead of regions and nodes. A selector can then name an area, as in area=eu.
+	Areas map[string][]string `yaml:"areas,omitempty"`
 	// Shards is the number of wallet shards, by default 1. Home regions are assigned
 	// round-robin.
 	Shards int `yaml:"shards"`
@@ -52,7 +55,8 @@ type Target struct {
 	BandwidthMbit *float64 `yaml:"bandwidth_mbit"`
 	// Network names a profile with defaults for the four keys above. The only one is continents:
 	// 80ms for eu-west/us-east, 130ms for eu-west/ap-south, 210ms for us-east/ap-south, 2ms of
-	// jitter, 0.1 % loss and 50 Mbit/s.
+	// jitter, 0.1 % loss and 50 Mbit/s. It also has eu-central, eu-north, us-central, us-north,
+	// ap-central and ap-east, which are 15 to 35ms from the other regions of their continent.
 	Network string `yaml:"network"`
 }
 

@@ -10,7 +10,7 @@ import (
 )
 
 // Selector chooses the nodes that a fault affects. Its text form is key=value terms
-// joined by "&". The keys are region, node, role (leader, follower, busiest, registry), shard
+// joined by "&". The keys are area, region, node, role (leader, follower, busiest, registry), shard
 // and count. Without a count, it selects every matching node.
 type Selector struct {
 	Region string
@@ -20,6 +20,7 @@ type Selector struct {
 	Role  string
 	Shard uint32
 	Count int
+	Area  string
 }
 
 // Member holds the properties of a node that a Selector can match.
@@ -32,6 +33,8 @@ type Member struct {
 	Answered int
 	// LeadsRegistry is true for the registry's leader.
 	LeadsRegistry bool
+	// Area is empty if the target has no areas.
+	Area string
 }
 
 // Roles.
@@ -76,6 +79,8 @@ func (s *Selector) set(key, value string) error {
 		return n, err
 	}
 	switch key {
+	case "area":
+		s.Area = value
 	case "region":
 		s.Region = value
 	case "node":
@@ -94,7 +99,7 @@ func (s *Selector) set(key, value string) error {
 		s.Count = n
 		return err
 	default:
-		return fmt.Errorf("selector key %q is not known; valid keys: region, node, role, shard and count", key)
+		return fmt.Errorf("selector key %q is not known; valid keys: area, region, node, role, shard and count", key)
 	}
 	return nil
 }
@@ -126,6 +131,7 @@ func (s Selector) String() string {
 			terms = append(terms, fmt.Sprintf("%s=%v", key, value))
 		}
 	}
+	add("area", s.Area, s.Area != "")
 	add("region", s.Region, s.Region != "")
 	add("node", s.Node, s.Node != "")
 	add("role", s.Role, s.Role != "")
@@ -157,7 +163,7 @@ func busier(a, b Member) int {
 }
 
 func (s Selector) matches(m Member) bool {
-	return (s.Region == "" || s.Region == m.Region) && (s.Node == "" || s.Node == m.Node) && s.plays(m)
+	return (s.Area == "" || s.Area == m.Area) && (s.Region == "" || s.Region == m.Region) && (s.Node == "" || s.Node == m.Node) && s.plays(m)
 }
 
 func (s Selector) plays(m Member) bool {

@@ -14,7 +14,7 @@ func (t Target) Members() []Member {
 	var members []Member
 	for i, region := range t.Regions[:min(len(t.Regions), len(t.Nodes))] {
 		for n := range t.Nodes[i] {
-			members = append(members, Member{Node: NodeName(region, n+1), Region: region})
+			members = append(members, Member{Node: NodeName(region, n+1), Region: region, Area: t.AreaOf(region)})
 		}
 	}
 	return members
@@ -31,10 +31,16 @@ func (t Target) Spares() []Member {
 
 // ShardVoters returns the voters of a shard. Shards are numbered from 1.
 func (t Target) ShardVoters(shard int) []string {
+	var voters []string
+	if len(t.Areas) > 0 {
+		for _, region := range t.Areas[t.AreaOf(t.Regions[(shard-1)%len(t.Regions)])] {
+			voters = append(voters, NodeName(region, 1))
+		}
+		return voters
+	}
 	if !t.Spread {
 		return t.Voters()
 	}
-	var voters []string
 	for i, region := range t.Regions {
 		voters = append(voters, NodeName(region, (shard-1)%t.Nodes[i]+1))
 	}

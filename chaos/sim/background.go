@@ -23,6 +23,9 @@ func (c *Cluster) addHost(host, region string) netip.Addr {
 
 // background returns the path between two hosts while no fault is active.
 func (c *Cluster) background(from, to string) simnet.Path {
+	if c.cfg.Areas > 0 {
+		return continents.AreaPath(c.regionOfHost(from), c.regionOfHost(to))
+	}
 	if a, b := c.continentOf(from), c.continentOf(to); a != b {
 		return continents.Path(a, b)
 	}
@@ -31,9 +34,13 @@ func (c *Cluster) background(from, to string) simnet.Path {
 
 // continentOf is 0 for every host unless the cluster is on continents.
 func (c *Cluster) continentOf(host string) int {
+	return max(slices.Index(c.cfg.Regions, c.regionOfHost(host)), 0) % len(continents.Regions)
+}
+
+func (c *Cluster) regionOfHost(host string) string {
 	value, _ := c.regionOf.Load(host)
 	region, _ := value.(string)
-	return max(slices.Index(c.cfg.Regions, region), 0) % len(continents.Regions)
+	return region
 }
 
 // degrade changes the links between the given members and their peers until heal is called.

@@ -10,6 +10,7 @@ import (
 	"math/rand/v2"
 	"net"
 	"net/http"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -20,6 +21,7 @@ import (
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/games/trials"
 	"github.com/edgereel/edgereel/internal/casino/sandbox"
+	"github.com/edgereel/edgereel/internal/chaos/continents"
 	"github.com/edgereel/edgereel/internal/cluster/provision"
 	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
@@ -62,6 +64,9 @@ type ClusterConfig struct {
 	// Continents puts the regions on three continents, in turn. Their nodes and clients are then 80 to
 	// 210 ms apart, on lossy links of limited bandwidth. Between applies only within a continent.
 	Continents bool
+	// Areas founds the cluster with up to three areas on different continents, each with three regions
+	// and a brand. It replaces Regions, Continents and Between.
+	Areas int
 	// Raft holds the shards' Raft settings. By default, snapshots are so frequent that
 	// a node has to catch up from a snapshot after an outage.
 	Raft config.Raft
@@ -82,6 +87,9 @@ type ClusterConfig struct {
 }
 
 func (cfg *ClusterConfig) setDefaults() {
+	if cfg.Areas > 0 {
+		cfg.Regions, cfg.Continents = slices.Concat(continents.AreaRegions[:cfg.Areas]...), true
+	}
 	if cfg.Regions == nil {
 		cfg.Regions = []string{"eu-west", "us-east", "ap-south"}
 	}
@@ -327,7 +335,10 @@ func (c *Cluster) Stop(ctx context.Context, i int) error {
 // Leader returns the index of the member that a majority regards as the shard's
 // leader, or -1.
 func (c *Cluster) Leader(shard uint32) int {
-	votes := map[string]int{}
+	votes, voters := map[string]int{}, len(c.cfg.Regions)
+	if c.cfg.Areas > 0 {
+		voters = len(continents.AreaRegions[0])
+	}
 	for _, status := range c.Statuses() {
 		for _, s := range status.GetShards() {
 			if s.GetShard() == shard {
@@ -336,7 +347,7 @@ func (c *Cluster) Leader(shard uint32) int {
 		}
 	}
 	for i, m := range c.members {
-		if votes[m.Name] > len(c.cfg.Regions)/2 {
+		if votes[m.Name] > voters/2 {
 			return i
 		}
 	}

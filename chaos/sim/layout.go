@@ -10,6 +10,7 @@ import (
 
 	"filippo.io/age"
 
+	"github.com/edgereel/edgereel/internal/chaos/continents"
 	"github.com/edgereel/edgereel/internal/cluster/provision"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/gateway"
@@ -55,6 +56,9 @@ func (c *Cluster) layout(ctx context.Context) (err error) {
 			Raft:      c.cfg.Raft, Telemetry: config.Telemetry{LogLevel: c.cfg.LogLevel}, Backup: backup,
 		}})
 	}
+	if c.cfg.Areas > 0 {
+		placeInAreas(&p, continents.Areas[:c.cfg.Areas])
+	}
 	if from := c.cfg.restoreFrom; from != nil {
 		if p, err = from.restore(ctx, p, c.cfg.Dir); err != nil {
 			return fmt.Errorf("restore the backup: %w", err)
@@ -76,4 +80,26 @@ func (c *Cluster) layout(ctx context.Context) (err error) {
 		return fmt.Errorf("issue the operator's token: %w", err)
 	}
 	return nil
+}
+
+// placeInAreas gives a plan's nodes their areas, and each area a brand.
+func placeInAreas(p *provision.Plan, areas []string) {
+	var operators []config.Operator
+	for _, area := range areas {
+		operators = append(operators, config.Operator{ID: brandIn(area), Jurisdiction: "test", Area: area})
+	}
+	for i, n := range p.Nodes {
+		area, _ := continents.Locate(n.Region)
+		p.Nodes[i].Area, p.Nodes[i].Config.Operators = continents.Areas[area], operators
+	}
+	p.SlotsPerShard = provision.SlotsPerShard(p.Shards)
+	p.PlaceInAreas(p.AllVoters())
+}
+
+// brandIn returns the name of an area's brand.
+func brandIn(area string) string {
+	if area == continents.Areas[0] {
+		return operatorName
+	}
+	return operatorName + "-" + area
 }

@@ -125,11 +125,10 @@ func (b *backupDir) restore(ctx context.Context, p provision.Plan, dir string) (
 	if err != nil {
 		return p, err
 	}
-	var voters []string
-	for _, n := range p.Nodes {
-		voters = append(voters, n.Node)
+	if p.Cluster = clusterName + "-2"; p.Voters == nil {
+		voters := p.AllVoters()
+		p.Voters = func(int) []string { return voters }
 	}
-	p.Cluster, p.Voters = clusterName+"-2", func(int) []string { return voters }
 	if p, err = job.Fit(p); err == nil {
 		_, err = job.Run(ctx, p, dir)
 	}
