@@ -142,16 +142,17 @@ func definedTests(files map[string][]byte) map[string]bool {
 	return tests
 }
 
-// A second copy of the plan would miss the safe settings that the first one gains.
+// Every copy of the plan must have the safe settings that the first one gains.
 func TestPages_OneExamplePlan(t *testing.T) {
-	wholePlan := regexp.MustCompile("\ncluster: [^`]*\nnodes:")
-	var pages []string
-	for name, content := range committedFiles(t) {
-		if strings.HasPrefix(name, "docs/") && wholePlan.Match(content) {
-			pages = append(pages, name)
-		}
+	settings := regexp.MustCompile("\ncluster: .*\n([^`]*?)(operators:[^`]*)?\nnodes:")
+	files := committedFiles(t)
+	want := settings.FindSubmatch(files["docs/operate/install.md"])
+	if want == nil {
+		t.Fatal("the installation guide has no plan")
 	}
-	if !slices.Equal(pages, []string{"docs/operate/install.md"}) {
-		t.Errorf("%q have a plan: link to that of the installation guide", pages)
+	for name, content := range files {
+		if got := settings.FindSubmatch(content); strings.HasPrefix(name, "docs/") && got != nil && string(got[1]) != string(want[1]) {
+			t.Errorf("the plan in %s has other settings than that of the installation guide", name)
+		}
 	}
 }

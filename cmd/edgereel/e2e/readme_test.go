@@ -192,12 +192,13 @@ func (r *reader) build(b block) string {
 // drawPorts finds free ports for a page that names its own.
 func (r *reader) drawPorts() {
 	r.t.Helper()
-	first, err := provision.FreePorts(10)
+	const count = 18 // two for each of nine nodes
+	first, err := provision.FreePorts(count)
 	if err != nil {
 		r.t.Fatal(err)
 	}
 	var pairs []string
-	for i := range 10 {
+	for i := range count {
 		pairs = append(pairs, fmt.Sprint("127.0.0.1:", 7443+i), fmt.Sprint("127.0.0.1:", first+i))
 	}
 	r.ports = strings.NewReplacer(pairs...)
