@@ -338,6 +338,29 @@ func TestSetOperator_IsNotOnItsWayTwice(t *testing.T) {
 	})
 }
 
+// The nodes beyond a cut are silent, which must not hide what a node on this side has said about it.
+func TestCall_ReportsTheUnreachablePart(t *testing.T) {
+	for first, want := range map[string]string{"shards_left": "shards_left", "registry_unavailable": "registry_unavailable", "draining": client.CodeNoAnswer} {
+		script := func(s *seen) action {
+			if s.number == 1 {
+				return action{err: api.Refuse(first, "the first response")}
+			}
+			return action{silent: true}
+		}
+		synctest.Test(t, func(t *testing.T) {
+			cfg, _ := overStreams(t, newBank(script))
+			c, err := client.New(t.Context(), cfg)
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer c.Close()
+			if _, err := c.Player("token", "w").Play(t.Context(), step(1)); client.CodeOf(err) != want {
+				t.Errorf("after %s: %v, want %s", first, err, want)
+			}
+		})
+	}
+}
+
 // An edge only points to other nodes, which must not hide the reason that a voter gave.
 func TestCall_ReportsTheCauseRatherThanNotHere(t *testing.T) {
 	for _, first := range []string{"not_activated", "not_here"} {

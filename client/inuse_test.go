@@ -2,6 +2,8 @@ package client_test
 
 import (
 	"context"
+	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -137,4 +139,39 @@ func TestStandby_OfWhoPlaysAtTheLeader(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestStandby_StaysInThePlayersArea(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newBank(nil)
+		cfg, n := overStreams(t, b)
+		s := n.(*simulated)
+		for name, delay := range map[string]time.Duration{"eu-central": 8 * time.Millisecond, "eu-north": 13 * time.Millisecond} {
+			socket, err := s.net.ListenPacket(name, 1)
+			if err != nil {
+				t.Fatal(err)
+			}
+			s.net.SetLink("player", name, simnet.Path{Delay: delay})
+			l := listen(t, &branch{bank: b, node: name}, issue(t, s.authority, name, name), socket, nil)
+			t.Cleanup(func() { _ = l.stop() })
+			s.nodes[name], cfg.Nodes = l, slices.Concat(cfg.Nodes, []client.Node{{Name: name, Region: name, Address: name + ":1"}})
+		}
+		c, err := client.New(t.Context(), cfg)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer c.Close()
+		player := c.Player("token", "w")
+		for number := range uint64(12) {
+			if _, err := player.Play(t.Context(), step(number+1)); err != nil {
+				t.Fatal(err)
+			}
+			pass(5 * time.Second)
+		}
+		for name, at := range s.nodes {
+			if open := at.streams.Stats().Streams; (open == 1) != strings.HasPrefix(name, "eu") {
+				t.Errorf("%s has %d streams", name, open)
+			}
+		}
+	})
 }

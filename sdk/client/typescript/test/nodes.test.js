@@ -42,6 +42,13 @@ test("the nearest node comes first, and its standbys are in two other regions", 
   assert.deepEqual(w.probed, ["c", "b1"]);
 });
 
+test("the standbys stay in the player's area", async () => {
+  const w = await measured({ x: 130, y: 140, z: 150, u: 80, v: 90, w: 100, c: 25, b: 15, a: 2 });
+  assert.match(w.order(), /^a b c /);
+  await w.after(25_000);
+  assert.deepEqual(w.probed.toSorted(), ["b", "c"]);
+});
+
 test("a player moves to the wallet's leader in the same region, after the round", async () => {
   const w = await measured({ a1: 10, a2: 12, a3: 40, b: 15 });
   const committedBy = (node, reads = false) => {
