@@ -30,6 +30,7 @@ function nodesOf(api: Api, answers: StatusResponse[]) {
     return {
       name,
       region,
+      area: members.find((m) => m.region === region && m.area)?.area,
       own,
       up: own !== undefined || seen.some((m) => m.state === "alive"),
       version: own?.version ?? seen[0]?.version,
@@ -96,7 +97,8 @@ export function Regions({ api }: { api: Api }) {
   if (answers.length === 0 && !error) return <Unproved promise={promise} error={error} />;
   const nodes = nodesOf(api, answers);
   const shards = shardsOf(answers, nodes);
-  const regions = [...new Set(nodes.map((n) => n.region))];
+  const byArea = nodes.toSorted((a, b) => (a.area ?? "").localeCompare(b.area ?? ""));
+  const regions = [...new Set(byArea.map((n) => n.region))];
   const [stopped, atRisk, led] = [
     shards.filter((s) => s.stopped),
     shards.filter((s) => s.health && !s.spare),
@@ -178,7 +180,7 @@ export function Regions({ api }: { api: Api }) {
           "#Applied (ops/s)",
           "Version",
         ]}
-        rows={listed.map(({ name, region, own, up, version }) => [
+        rows={listed.map(({ name, region, area, own, up, version }) => [
           name,
           name,
           <State tone={own ? "good" : up || error ? "none" : "held"}>
@@ -186,7 +188,7 @@ export function Regions({ api }: { api: Api }) {
           </State>,
           ...(running ? [<KillButton node={name} region={region} up={running.includes(name)} />] : []),
           up ? safeToLose(name, verdicts, answers) : "–",
-          region,
+          area ? `${area}/${region}` : region,
           led
             .filter((s) => s.leader === name)
             .map((s, i) => (i === 0 ? `shard ${s.shard}` : s.shard))
