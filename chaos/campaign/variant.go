@@ -17,13 +17,17 @@ func wholeConfig(p Piece) sim.Config {
 		Cluster: sim.ClusterConfig{Shards: 1 + btoi(p.Seed/8%4 == 0), Heartbeat: 4 * time.Second},
 	}
 	cfg.Cluster.Continents = p.onContinents()
+	if p.inAreas() {
+		cfg.Cluster.Areas = 2 + btoi(p.Seed%2 == 0)
+		cfg.Cluster.Shards = 3 * cfg.Cluster.Areas
+	}
 	if p.Seed/32%2 == 1 {
 		cfg.Players, cfg.SeamlessPlayers = 2, 3
 	}
-	if slices.ContainsFunc(p.Faults, func(f sim.Fault) bool { return f.Kind == sim.KillAtWin || f.Kind == sim.UnevenRestore }) {
+	if p.hasFault(sim.KillAtWin, sim.UnevenRestore) {
 		cfg.Players, cfg.SeamlessPlayers, cfg.Think = 4, 4, time.Second // each brand needs winners on each shard
 	}
-	if slices.ContainsFunc(p.Faults, func(f sim.Fault) bool { return f.Kind == sim.Far }) {
+	if p.hasFault(sim.Far) {
 		cfg.Cluster.Heartbeat = 0 // use the default timeouts; long ones would tolerate the added latency
 	}
 	return cfg
@@ -33,8 +37,18 @@ func wholeConfig(p Piece) sim.Config {
 // below 512, and keep their short links. So do written plans with a fault that no seed draws,
 // because those faults are timed for short links.
 func (p Piece) onContinents() bool {
-	timed := []sim.Kind{sim.Far, sim.KillAtWin, sim.UnevenRestore, shardsim.Beat, shardsim.Quit, shardsim.Refuse, shardsim.Return, shardsim.Silent}
-	return p.Seed/512%3 == 1 && !slices.ContainsFunc(p.Faults, func(f sim.Fault) bool { return slices.Contains(timed, f.Kind) })
+	return p.Seed/512%3 == 1 &&
+		!p.hasFault(sim.Far, sim.KillAtWin, sim.UnevenRestore, shardsim.Beat, shardsim.Quit, shardsim.Refuse, shardsim.Return, shardsim.Silent)
+}
+
+// inAreas selects six or nine whole nodes in areas for a sixth of the seeds. The faults that no seed
+// draws are written for three nodes.
+func (p Piece) inAreas() bool {
+	return p.Seed/512%6 == 5 && !p.hasFault(sim.Far, sim.KillAtWin, sim.UnevenRestore, sim.Clone, sim.Rewind)
+}
+
+func (p Piece) hasFault(kinds ...sim.Kind) bool {
+	return slices.ContainsFunc(p.Faults, func(f sim.Fault) bool { return slices.Contains(kinds, f.Kind) })
 }
 
 func btoi(b bool) int {

@@ -19,3 +19,13 @@ func TestVariant_Continents(t *testing.T) {
 		}
 	}
 }
+
+func TestVariant_Areas(t *testing.T) {
+	for seed, want := range map[uint64]int{1: 0, 540: 0, 1079: 0, 2560: 3, 2561: 2} {
+		p := Piece{Seed: seed, Virtual: time.Hour}
+		cluster := wholeConfig(p).Cluster
+		if p.Faults = sim.Plan(seed, p.Virtual, cluster.Shards, time.Second, 0); cluster.Areas != want || wholeConfig(p).Cluster.Areas != want {
+			t.Errorf("seed %d and its saved plan have %d and %d areas, want %d", seed, cluster.Areas, wholeConfig(p).Cluster.Areas, want)
+		}
+	}
+}

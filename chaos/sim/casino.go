@@ -119,7 +119,7 @@ func (k *casino) awaitStep(ctx context.Context, step int64) bool {
 // openSeats creates the seamless operator, funds its players at the casino, and makes the
 // casino's network unreliable.
 func (k *casino) openSeats(ctx context.Context, c *Cluster, reach *client.Client, count int, homes []string) (seats []load.Seat, err error) {
-	create := &edgereelv1.SetBrandRequest{Operator: seamlessOperator, Create: true, Seamless: true, Jurisdiction: new("test")}
+	create := &edgereelv1.SetBrandRequest{Operator: seamlessOperator, Create: true, Seamless: true, Area: c.lastArea(), Jurisdiction: new("test")}
 	for began := time.Now(); ; wait.For(ctx, time.Second) { // the registry may not have a leader yet
 		if _, err = reach.Operator(c.operatorToken).SetBrand(ctx, create); err == nil || time.Since(began) > c.limit() {
 			break
@@ -181,11 +181,16 @@ func (r *Result) drainOutboxes(ctx context.Context, c *Cluster) {
 
 // compareCasino compares the casino's own books with the journals.
 func (r *Result) compareCasino(ctx context.Context, c *Cluster, asker *client.Client) {
-	var ledger *testcasino.Ledger
-	node, err := asker.Node(c.Members()[0].Name, c.OperatorToken())
-	if err == nil {
-		ledger, err = testcasino.ReadLedger(ctx, []*client.NodeCaller{node})
+	var nodes []*client.NodeCaller
+	for _, m := range c.members {
+		node, err := asker.Node(m.Name, c.OperatorToken())
+		if err != nil {
+			r.violation("%v", err)
+			return
+		}
+		nodes = append(nodes, node)
 	}
+	ledger, err := testcasino.ReadLedger(ctx, nodes)
 	if err != nil {
 		r.violation("the seamless rounds cannot be read: %v", err)
 		return

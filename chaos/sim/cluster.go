@@ -335,10 +335,7 @@ func (c *Cluster) Stop(ctx context.Context, i int) error {
 // Leader returns the index of the member that a majority regards as the shard's
 // leader, or -1.
 func (c *Cluster) Leader(shard uint32) int {
-	votes, voters := map[string]int{}, len(c.cfg.Regions)
-	if c.cfg.Areas > 0 {
-		voters = len(continents.AreaRegions[0])
-	}
+	votes := map[string]int{}
 	for _, status := range c.Statuses() {
 		for _, s := range status.GetShards() {
 			if s.GetShard() == shard {
@@ -347,7 +344,7 @@ func (c *Cluster) Leader(shard uint32) int {
 		}
 	}
 	for i, m := range c.members {
-		if votes[m.Name] > voters/2 {
+		if votes[m.Name] > c.groupSize()/2 {
 			return i
 		}
 	}

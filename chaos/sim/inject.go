@@ -98,7 +98,7 @@ func (c *Cluster) target(ctx context.Context, f Fault) int {
 		leader = int(f.Shard-1) % len(c.members)
 	}
 	if f.Follower {
-		return (leader + 1) % len(c.members)
+		return c.neighbour(leader)
 	}
 	return leader
 }

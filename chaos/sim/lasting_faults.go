@@ -19,8 +19,12 @@ func (c *Cluster) beginFault(f Fault, target int) (heal func(), err error) {
 		c.network.Down(m.Name)
 		return func() { c.network.Up(m.Name) }, nil
 	case Partition:
-		c.around(target, c.network.Cut)
-		return func() { c.around(target, c.network.Heal) }, nil
+		around := c.around
+		if c.cfg.Areas > 0 && f.Persisted {
+			around = c.aroundArea
+		}
+		around(target, c.network.Cut)
+		return func() { around(target, c.network.Heal) }, nil
 	case Mute, Deaf:
 		way := func(do func(from, to string)) {
 			c.others(target, func(other string) {
@@ -34,7 +38,7 @@ func (c *Cluster) beginFault(f Fault, target int) (heal func(), err error) {
 		way(c.network.Cut)
 		return func() { way(c.network.Heal) }, nil
 	case Bridge:
-		other := c.members[(target+1)%len(c.members)].Name
+		other := c.members[c.neighbour(target)].Name
 		c.both(m.Name, other, c.network.Cut)
 		return func() { c.both(m.Name, other, c.network.Heal) }, nil
 	case Slow:

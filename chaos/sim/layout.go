@@ -81,25 +81,3 @@ func (c *Cluster) layout(ctx context.Context) (err error) {
 	}
 	return nil
 }
-
-// placeInAreas gives a plan's nodes their areas, and each area a brand.
-func placeInAreas(p *provision.Plan, areas []string) {
-	var operators []config.Operator
-	for _, area := range areas {
-		operators = append(operators, config.Operator{ID: brandIn(area), Jurisdiction: "test", Area: area})
-	}
-	for i, n := range p.Nodes {
-		area, _ := continents.Locate(n.Region)
-		p.Nodes[i].Area, p.Nodes[i].Config.Operators = continents.Areas[area], operators
-	}
-	p.SlotsPerShard = provision.SlotsPerShard(p.Shards)
-	p.PlaceInAreas(p.AllVoters())
-}
-
-// brandIn returns the name of an area's brand.
-func brandIn(area string) string {
-	if area == continents.Areas[0] {
-		return operatorName
-	}
-	return operatorName + "-" + area
-}

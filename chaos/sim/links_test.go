@@ -63,7 +63,7 @@ func TestLinks_TransfersFinish(t *testing.T) {
 				defer r.keepPlaying()()
 				r.catchUp("a returning voter", last, func() error { return r.Start(t.Context(), last) })
 				r.Kill(0, last)
-				r.catchUp("an empty voter", last, func() error { return r.rejoin(t.Context(), last) })
+				r.catchUp("an empty voter", last, func() error { return r.rejoin(t.Context(), last, r.groupsOf(0)) })
 				office := r.distantClient()
 				r.followFeed(office)
 				r.pushLargeModule(office)

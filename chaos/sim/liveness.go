@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -54,7 +55,7 @@ func (c *Cluster) createVisitorBrand(ctx context.Context) (err error) {
 		{Name: "sure", RatePpm: 10_000, SeedMinor: 1, OddsMinor: stakeMinor},
 	}}
 	for _, req := range []*edgereelv1.SetBrandRequest{
-		{Operator: visitorBrand, Create: true, Jurisdiction: new("test"), MinCycleMs: new(minCycle.Milliseconds())},
+		{Operator: visitorBrand, Create: true, Area: c.lastArea(), Jurisdiction: new("test"), MinCycleMs: new(minCycle.Milliseconds())},
 		{Operator: visitorBrand, Reason: "simulation", Jackpots: &edgereelv1.JackpotPools{Pools: []*edgereelv1.JackpotPool{pool}}},
 	} {
 		err := c.until(ctx, c.limit(), func() error {
@@ -86,7 +87,8 @@ func (c *Cluster) checkLiveness(ctx context.Context, least time.Duration) error 
 	return errors.Join(errs...)
 }
 
-// visitThrough uses a client that knows only one node, and a wallet in every home region.
+// visitThrough uses a client that knows only one node, and a wallet in every home region. With
+// areas, two of them are enough.
 func (c *Cluster) visitThrough(ctx context.Context, entry client.Node, end time.Time) error {
 	link, err := c.clientTransport(fmt.Sprint("visitor-", c.visitors.serial.Add(1)), entry.Region)
 	if err != nil {
@@ -97,6 +99,9 @@ func (c *Cluster) visitThrough(ctx context.Context, entry client.Node, end time.
 		return err
 	}
 	homes := c.cfg.Regions[:min(c.cfg.Shards, len(c.cfg.Regions))]
+	if c.cfg.Areas > 0 {
+		homes = slices.Compact([]string{c.cfg.Regions[0], entry.Region})
+	}
 	errs := make([]error, len(homes))
 	var all sync.WaitGroup
 	for i, home := range homes {

@@ -55,6 +55,9 @@ type shardMove struct {
 	c        *Cluster
 	admin    scale.Admin
 	from, to int
+	// shards lists the replicas that move. inRegistry is true if a vote of the registry does too.
+	shards     []uint32
+	inRegistry bool
 }
 
 // moveShard adds a voter beside the target, moves the target's replicas there and back, and
@@ -74,7 +77,8 @@ func (c *Cluster) moveShard(ctx context.Context, f Fault, target int) error {
 		if err := c.addVoter(ctx, admin, c.members[target].Region); err != nil {
 			return err
 		}
-		for i, move := range []shardMove{{c, admin, target, spare}, {c, admin, spare, target}} {
+		shards, inRegistry := c.shardsOf(target), c.votesInRegistry(target)
+		for i, move := range []shardMove{{c, admin, target, spare, shards, inRegistry}, {c, admin, spare, target, shards, inRegistry}} {
 			back := i == 1
 			if err := move.run(ctx, f, back == f.Persisted); err != nil {
 				return fmt.Errorf("move from %s to %s: %w", c.members[move.from].Name, c.members[move.to].Name, err)
@@ -123,7 +127,7 @@ func (s shardMove) run(ctx context.Context, f Fault, interrupted bool) error {
 	case p.GetCanceled() && interrupted:
 		return s.run(ctx, f, false)
 	}
-	for shard := range s.c.shards() {
+	for _, shard := range s.shards {
 		if s.c.members[s.from].Node.Group(shard) != nil || s.c.members[s.to].Node.Group(shard) == nil {
 			return fmt.Errorf("the plan has ended, but shard %d has not moved", shard)
 		}
@@ -173,9 +177,14 @@ func (s shardMove) reached(phase movePhase, shard uint32) bool {
 		case g.Members().Lists(from.Name):
 			return false
 		}
-		return phase == removed || slices.ContainsFunc(s.c.Statuses(), func(status *edgereelv1.StatusResponse) bool {
-			return slices.Contains(status.GetRegistry().GetVoters(), to.Name)
-		})
+		return phase == removed || !s.inRegistry || s.c.votesInRegistry(s.to)
+	})
+}
+
+// votesInRegistry reports whether any running node lists a member as a voter of the registry.
+func (c *Cluster) votesInRegistry(i int) bool {
+	return slices.ContainsFunc(c.Statuses(), func(status *edgereelv1.StatusResponse) bool {
+		return slices.Contains(status.GetRegistry().GetVoters(), c.members[i].Name)
 	})
 }
 
@@ -186,10 +195,10 @@ func (c *Cluster) registryLeader() int {
 }
 
 // matches returns an error unless the open replicas and their Raft configurations agree with
-// the placement, and each group has as many voters as there are regions.
+// the placement, and each group has the usual number of voters.
 func (c *Cluster) matches(p *edgereelv1.Placement) error {
 	same := func(a, b []string) bool {
-		return len(a) == len(c.cfg.Regions) && slices.Equal(slices.Sorted(slices.Values(a)), slices.Sorted(slices.Values(b)))
+		return len(a) == c.groupSize() && slices.Equal(slices.Sorted(slices.Values(a)), slices.Sorted(slices.Values(b)))
 	}
 	for _, m := range c.members {
 		for _, s := range p.GetShards() {

@@ -35,7 +35,7 @@ func (c *Cluster) ordinaryEvents(ctx context.Context, f Fault, target int) error
 	}
 	kinds := slices.Compact([]Kind{f.Kind, ordinaryKinds[int(max(f.KeepUnsynced, 0))%len(ordinaryKinds)]})
 	// The dead link leads to the region that is lost, because three voters would otherwise have no quorum.
-	peer := (target + 1) % len(c.members)
+	peer := c.neighbour(target)
 	if slices.Contains(kinds, DeadLink) {
 		c.both(c.members[target].Name, c.members[peer].Name, c.network.Cut)
 		defer c.both(c.members[target].Name, c.members[peer].Name, c.network.Heal)

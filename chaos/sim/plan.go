@@ -40,7 +40,8 @@ const (
 	// Freeze drops all packets to and from the node, including the players'. The node
 	// itself keeps running.
 	Freeze Kind = "freeze"
-	// Partition cuts the node off from the other nodes; players still reach it.
+	// Partition cuts the node off from the other nodes; players still reach it. In a cluster with
+	// areas, it cuts off the node's whole area if Fault.Persisted is set.
 	Partition Kind = "partition"
 	// Mute drops the packets that the node sends to its peers. Deaf drops those that
 	// it receives from them.

@@ -52,7 +52,7 @@ func (m *Member) replaceDisk(f *diskCopy) error {
 // oldFolder starts a node on files that lack acknowledged writes, checks that the
 // cluster rejects it, and adds it again as a new member.
 func (c *Cluster) oldFolder(ctx context.Context, f Fault, target int) error {
-	m := c.members[target]
+	m, groups := c.members[target], c.groupsOf(target)
 	if err := c.Stop(ctx, target); err != nil {
 		return err
 	}
@@ -76,7 +76,7 @@ func (c *Cluster) oldFolder(ctx context.Context, f Fault, target int) error {
 	if err := c.refused(ctx, target, old == nil); err != nil {
 		return err
 	}
-	return c.rejoin(ctx, target)
+	return c.rejoin(ctx, target, groups)
 }
 
 // refused starts a node that has lost data and waits until it stops itself. The
@@ -104,15 +104,19 @@ func (c *Cluster) refused(ctx context.Context, target int, empty bool) error {
 	return fmt.Errorf("it was not refused within %s", refusedWithin)
 }
 
-// rejoin adds a stopped node back to the cluster as an administrator would. It removes
-// the node from every Raft group (the registry and all shards), empties its data
-// directory, and adds it to the groups again.
-func (c *Cluster) rejoin(ctx context.Context, target int) error {
-	m := c.members[target]
-	groups := []uint32{voters.Registry}
-	for shard := range c.shards() {
-		groups = append(groups, shard)
+// groupsOf returns the groups in which a running member votes, beginning with the registry.
+func (c *Cluster) groupsOf(i int) []uint32 {
+	if c.votesInRegistry(i) {
+		return slices.Insert(c.shardsOf(i), 0, voters.Registry)
 	}
+	return c.shardsOf(i)
+}
+
+// rejoin adds a stopped node back to the cluster as an administrator would. It removes
+// the node from the Raft groups in which it votes, empties its data directory, and adds it
+// to them again.
+func (c *Cluster) rejoin(ctx context.Context, target int, groups []uint32) error {
+	m := c.members[target]
 	for _, group := range groups {
 		if _, err := c.changer(target).Remove(ctx, group, m.Name); err != nil {
 			return fmt.Errorf("remove the node from group %d: %w", group, err)
@@ -123,7 +127,7 @@ func (c *Cluster) rejoin(ctx context.Context, target int) error {
 	}
 	m.joined, m.config.Registry.Join, m.config.Shards = true, true, slices.Clone(m.config.Shards)
 	for i := range m.config.Shards {
-		m.config.Shards[i].Join = true
+		m.config.Shards[i].Join = slices.Contains(groups, m.config.Shards[i].ID)
 	}
 	if err := c.Start(ctx, target); err != nil {
 		return err
@@ -139,7 +143,7 @@ func (c *Cluster) rejoin(ctx context.Context, target int) error {
 // changer returns a Changer that sends membership changes through a peer of the target
 // node. It retries until the changedWithin timeout expires.
 func (c *Cluster) changer(target int) voters.Changer {
-	began, at := time.Now(), c.members[(target+1)%len(c.members)]
+	began, at := time.Now(), c.members[c.neighbour(target)]
 	return voters.Changer{Cluster: at.Node, Retry: func(ctx context.Context, err error) error {
 		if time.Since(began) >= changedWithin || !wait.For(ctx, 4*look) {
 			return fmt.Errorf("not within %s: %w", changedWithin, err)

@@ -270,7 +270,7 @@ func (r *Result) judge(ctx context.Context, c *Cluster, people *workload, record
 		r.violation("%s was unreachable", name)
 	}
 	for _, s := range report.Shards {
-		if !s.HashEqual || s.SumMinor != 0 || s.Replicas != len(names) {
+		if !s.HashEqual || s.SumMinor != 0 || s.Replicas != c.groupSize() {
 			r.violation("shard %d at %d: %d replicas, hashes equal: %v, sum %d", s.Shard, s.ShardSeq, s.Replicas, s.HashEqual, s.SumMinor)
 		}
 	}
@@ -291,13 +291,13 @@ const clockSlack = 5 * time.Second
 
 // clocks checks the timestamp of each shard's last operation.
 func (r *Result) clocks(ctx context.Context, c *Cluster, asker *client.Client, report *verify.Report) {
-	node, err := asker.Node(c.Members()[0].Name, c.OperatorToken())
-	if err != nil {
-		r.violation("%v", err)
-		return
-	}
 	for _, s := range report.Shards {
-		err := node.ReadJournal(ctx, s.Shard, s.ShardSeq, s.ShardSeq, func(entry *edgereelv1.JournalEntry) error {
+		node, err := asker.Node(c.members[int(s.Shard-1)%len(c.members)].Name, c.OperatorToken()) // in the shard's home
+		if err != nil {
+			r.violation("%v", err)
+			return
+		}
+		err = node.ReadJournal(ctx, s.Shard, s.ShardSeq, s.ShardSeq, func(entry *edgereelv1.JournalEntry) error {
 			result, err := wallet.DecodeResult(entry.GetResult())
 			if err != nil {
 				return err
