@@ -258,7 +258,7 @@ func largestFileBytes(dir string) (largest int64) {
 func (r *linkRun) moveShardFrom(member int) {
 	ctx, cancel := context.WithTimeout(r.t.Context(), transferLimit)
 	defer cancel()
-	move := shardMove{r.Cluster, scale.Admin{Client: r.local, Token: r.operatorToken, Nodes: []string{r.members[0].Name}}, member, len(r.members)}
+	move := r.planMove(scale.Admin{Client: r.local, Token: r.operatorToken, Nodes: []string{r.members[0].Name}}, member)
 	r.must(r.addVoter(ctx, move.admin, r.members[member].Region))
 	r.catchUp("a moved shard", move.to, func() error { return move.run(ctx, Fault{}, false) })
 }

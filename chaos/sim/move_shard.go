@@ -60,6 +60,11 @@ type shardMove struct {
 	inRegistry bool
 }
 
+// planMove returns the move from a member to the one that is added next.
+func (c *Cluster) planMove(admin scale.Admin, from int) shardMove {
+	return shardMove{c, admin, from, len(c.members), c.shardsOf(from), c.votesInRegistry(from)}
+}
+
 // moveShard adds a voter beside the target, moves the target's replicas there and back, and
 // removes the voter again. Another fault interrupts one of the two directions.
 func (c *Cluster) moveShard(ctx context.Context, f Fault, target int) error {
@@ -73,12 +78,13 @@ func (c *Cluster) moveShard(ctx context.Context, f Fault, target int) error {
 		}
 		ctx, cancel := context.WithTimeout(ctx, movedWithin+f.Hold)
 		defer cancel()
-		spare := len(c.members)
+		there := c.planMove(admin, target)
+		home, spare := there, there.to
+		home.from, home.to = spare, target
 		if err := c.addVoter(ctx, admin, c.members[target].Region); err != nil {
 			return err
 		}
-		shards, inRegistry := c.shardsOf(target), c.votesInRegistry(target)
-		for i, move := range []shardMove{{c, admin, target, spare, shards, inRegistry}, {c, admin, spare, target, shards, inRegistry}} {
+		for i, move := range []shardMove{there, home} {
 			back := i == 1
 			if err := move.run(ctx, f, back == f.Persisted); err != nil {
 				return fmt.Errorf("move from %s to %s: %w", c.members[move.from].Name, c.members[move.to].Name, err)
