@@ -46,7 +46,7 @@ type blocker struct {
 
 // newBlocker returns a blocker that calls the shards of the caller's player directory.
 func (o *operators) newBlocker(ctx context.Context) (blocker, error) {
-	layout, err := o.callersDirectory(ctx)
+	layout, err := o.wholeDirectory(ctx)
 	if err != nil {
 		return blocker{}, err
 	}

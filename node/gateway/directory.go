@@ -23,6 +23,15 @@ func (g *Gateway) callersDirectory(ctx context.Context) (router.Directory, error
 	return g.directoryOf(ctx, admitted(ctx).principal.GetOperator())
 }
 
+// wholeDirectory is callersDirectory for a call that must reach every shard of the directory. A leader
+// refuses an entry that belongs elsewhere, but it cannot tell that another shard was left out.
+func (g *Gateway) wholeDirectory(ctx context.Context) (router.Directory, error) {
+	if err := g.cfg.Brands.CheckAreaKnown(admitted(ctx).principal.GetOperator()); err != nil {
+		return router.Directory{}, err
+	}
+	return g.callersDirectory(ctx)
+}
+
 // findEntry returns the digest of a player's directory entry, and the shard that holds it. The entry
 // with the currency "" has the player's blocks.
 func (g *Gateway) findEntry(ctx context.Context, player, currency string) (lookup [32]byte, _ router.Shard, _ error) {

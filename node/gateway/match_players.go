@@ -22,7 +22,7 @@ func (p protection) MatchPlayers(ctx context.Context, req *edgereelv1.MatchPlaye
 		}
 		res.Matches = append(res.Matches, &edgereelv1.PlayerMatch{})
 	}
-	directory, err := p.callersDirectory(ctx)
+	directory, err := p.wholeDirectory(ctx)
 	if err != nil {
 		return nil, err
 	}

@@ -22,7 +22,7 @@ func (p protection) ListBlocks(ctx context.Context, req *edgereelv1.ListBlocksRe
 	if err := checkPlayer(req.GetPlayer()); err != nil {
 		return nil, err
 	}
-	directory, err := p.callersDirectory(ctx)
+	directory, err := p.wholeDirectory(ctx)
 	if err != nil {
 		return nil, err
 	}

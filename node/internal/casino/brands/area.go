@@ -31,10 +31,7 @@ func (s *Store) AreaOf(ctx context.Context, operator string) (*wallet.OperatorAr
 		return nil, nil //nolint:nilnil // most operators have no area
 	}
 	for began := time.Now(); ; {
-		profile := s.Registered(operator)
-		if profile == nil && s.InReplicas != nil {
-			profile = s.InReplicas(operator)
-		}
+		profile := s.localProfile(operator)
 		if profile != nil || !slices.ContainsFunc(s.Configured, func(o config.Operator) bool { return o.ID == operator && o.Area != "" }) {
 			return profile.Area(), nil
 		}
@@ -42,6 +39,24 @@ func (s *Store) AreaOf(ctx context.Context, operator string) (*wallet.OperatorAr
 			return nil, api.Refuse("not_ready", "operator %s has not been created yet; that needs leaders of the registry and of every shard", operator)
 		}
 	}
+}
+
+// CheckAreaKnown returns a retryable API error if an operator may have an area that this node has not
+// learned yet. If it returns nil, a later [Store.AreaOf] is right. s may be nil.
+func (s *Store) CheckAreaKnown(operator string) error {
+	if s == nil || s.Placement == nil || s.Placement().Areas == nil || s.localProfile(operator) != nil ||
+		slices.ContainsFunc(s.Configured, func(o config.Operator) bool { return o.ID == operator }) {
+		return nil
+	}
+	return api.Refuse("not_here", "the node that was asked does not know operator %.64q", operator)
+}
+
+// localProfile returns any copy of a profile that this node has, or nil.
+func (s *Store) localProfile(operator string) *wallet.Operator {
+	if profile := s.Registered(operator); profile != nil || s.InReplicas == nil {
+		return profile
+	}
+	return s.InReplicas(operator)
 }
 
 // setArea puts a new operator's player directory on the shards that its area has now.
