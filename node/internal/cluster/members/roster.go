@@ -295,11 +295,15 @@ func (ro *Roster) GossipReplicas() {
 
 // PresumedVoters estimates the registry's voters for a node that has no replica of the
 // registry. It returns the initial voters and the live voter nodes that joined later.
-// Excluded nodes are omitted, and the healthiest nodes come first.
+// If no initial voter is alive, it adds the other founders of a cluster with areas, which
+// keep copies. Excluded nodes are omitted, and the healthiest nodes come first.
 func PresumedVoters(cfg *config.Config, members []membership.Member, excluded func(node string) bool) []string {
 	voters := slices.Clone(cfg.Registry.Voters)
+	cutOff := placement.AreasOf(cfg.Peers) != nil && !slices.ContainsFunc(members, func(m membership.Member) bool {
+		return m.State == membership.StateAlive && slices.Contains(voters, m.Node)
+	})
 	for _, m := range members {
-		founder := slices.Contains(voters, m.Node) || slices.ContainsFunc(cfg.Shards, func(s config.Shard) bool { return slices.Contains(s.Voters, m.Node) })
+		founder := slices.Contains(voters, m.Node) || !cutOff && slices.ContainsFunc(cfg.Shards, func(s config.Shard) bool { return slices.Contains(s.Voters, m.Node) })
 		if !founder && !m.Self && m.State == membership.StateAlive && slices.Contains(m.Roles, string(config.RoleVoter)) {
 			voters = append(voters, m.Node)
 		}
