@@ -37,7 +37,7 @@ type erasing struct {
 func newErasing(t *testing.T) *erasing {
 	e := &erasing{t: t, ledgers: []*oneshard.Shard{oneshard.New(t), oneshard.New(t)}}
 	e.door = newDoor(t, func(cfg *gateway.Config) {
-		e.slots, cfg.Router, cfg.Burst, cfg.Brands = cfg.Router.Slots(), e, 1e6, &brands.Store{}
+		e.slots, cfg.Router, cfg.Burst, cfg.Brands = cfg.Router.Slots(), e, 1e6, &brands.Store{Registry: emptyRegistry{}}
 	})
 	e.services = map[uint32]*leader.Service{}
 	for i, s := range e.ledgers {

@@ -93,6 +93,9 @@ func callWell(t *testing.T, p api.Procedure) (request protoreflect.FullName, rou
 	if player := req.Descriptor().Fields().ByName("player"); player != nil && strings.Contains(p.Path, ".PromotionService/") {
 		req.Clear(player) // these requests name a wallet or a player, but not both
 	}
+	if req.Descriptor().Name() == "SignOutRequest" { // so does this one
+		req.Clear(req.Descriptor().Fields().ByName("wallet"))
+	}
 	if fields := req.Descriptor().Fields(); req.Descriptor().Name() == "MatchPlayersRequest" {
 		req.Mutable(fields.ByName("players")).List().Append(protoreflect.ValueOf("ann"))
 		req.Set(fields.ByName("list_id"), protoreflect.ValueOf("list"))
