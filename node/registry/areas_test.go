@@ -3,6 +3,7 @@ package registry
 import (
 	"bytes"
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/edgereel/edgereel/internal/cluster/placement"
@@ -46,6 +47,18 @@ func TestOperator_KeepsItsArea(t *testing.T) {
 		learned, err := Restore(snapshot)
 		if err != nil || learned.Operator("acme").Area().Equal(eu) != known || bytes.Contains(snapshot, []byte(`"areas"`)) != known {
 			t.Errorf("an edge with the rules %d gets %s: %v", rules, snapshot, err)
+		}
+	}
+}
+
+func TestCheckAreas(t *testing.T) {
+	for want, history := range map[string][]int{"<nil>": {areaRules}, "ledger version 10": {areaRules - 1}, "draw algorithm 2": {4, areaRules}} {
+		state := NewState()
+		for i, rules := range history {
+			state, _ = state.Apply(&Op{ID: fmt.Sprint(i), Person: "ann", Version: rules, Found: &Found{}})
+		}
+		if err := state.CheckAreas(); !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("after the rules %v: %v, want %s", history, err, want)
 		}
 	}
 }

@@ -1,8 +1,10 @@
 package registry
 
 import (
+	"errors"
 	"slices"
 
+	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/internal/cluster/placement"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -20,8 +22,17 @@ type Place struct {
 // previous cluster (see [placement.Resolve]). Callers must not modify it.
 func (s *State) Placement() *placement.Placement { return s.placement }
 
-// KnowsAreas reports whether every voter of the registry can store areas.
-func (s *State) KnowsAreas() bool { return s.rules >= areaRules }
+// CheckAreas returns an error unless the cluster can adopt areas. With draw algorithm 1, a leader
+// that restarts in a cut-off area could not tell whether the cluster has switched, and would open no session.
+func (s *State) CheckAreas() error {
+	switch {
+	case s.rules < areaRules:
+		return errors.New("areas need ledger version 10")
+	case s.DrawAlgorithm() == gamelogic.AlgorithmHMACChaCha20:
+		return errors.New("areas need draw algorithm 2: switch with `edgereel cluster activate --draw-algorithm 2`")
+	}
+	return nil
+}
 
 func (e *editing) place(op *Place) *Refusal {
 	next, current := &op.Next, e.placement

@@ -57,8 +57,8 @@ func (s *Service) foundAreas(ctx context.Context) (errs error) {
 
 // areasOf converts the areas of a goal.
 func (s *Service) areasOf(asked []*edgereelv1.Area) (placement.Areas, error) {
-	if len(asked) > 0 && !s.roster.Registry.State().KnowsAreas() {
-		return nil, api.Refuse("not_activated", "areas need ledger version 10")
+	if err := s.roster.Registry.State().CheckAreas(); err != nil && len(asked) > 0 {
+		return nil, api.Refuse("not_activated", "%s", err)
 	}
 	areas := placement.Areas{}
 	for _, area := range asked {

@@ -53,7 +53,8 @@ func (s Service) adopt(ctx context.Context, shard Shard, want shardsettings.Sett
 }
 
 // inheritBlocks copies one page of blocks, and returns its last operation if there is one. One
-// source is enough, because a change to a player's blocks succeeds only once every shard has it.
+// source is enough, because a change to a player's blocks succeeds only once every shard of the
+// directory has it, and an added shard holds no directory of an existing operator.
 func (s Service) inheritBlocks(ctx context.Context, group *consensus.Group, after []byte) ([]wallet.Op, error) {
 	ops, err := s.ask(ctx, request{Shard: s.Shards()[0], BlocksAfter: after})
 	// A leader at v0.3.0 ignores BlocksAfter, and returns the other settings.
