@@ -154,21 +154,33 @@ func (n *Node) startMembership() error {
 	for _, r := range n.cfg.Roles {
 		roles = append(roles, string(r))
 	}
+	book := peers.AddressBook{Store: n.store, Unlisted: n.unlistedVoters}
 	started, err := membership.New(membership.Config{
 		Node: n.cfg.Node, Region: n.cfg.Region, Roles: roles, Mesh: self.Mesh, Public: self.Public, Admin: n.cfg.Addresses.Admin,
-		Build: Build(), Transport: gossip, Join: join, OnChange: n.memberChanged, ProbeInterval: n.opts.MeshIdle / 4, Logger: n.log,
+		Build: Build(), Transport: gossip, Join: join, MoreSeeds: book.Seeds, OnChange: n.memberChanged, ProbeInterval: n.opts.MeshIdle / 4, Logger: n.log,
 	})
 	if err != nil {
 		return fmt.Errorf("start membership: %w", err)
 	}
 	n.onClose("membership", started.Close)
 	n.gossip = started
+	n.runUntilClose("address book", func(ctx context.Context) { book.Run(ctx, started.Members, n.log) })
 	n.peers = &peers.Client{
 		Node: n.cfg.Node, RPC: n.rpc, Now: n.now, Gossip: n.gossip, MaxVersion: n.hold.MaxVersion, MaxRules: n.hold.MaxRules, MaxTableBytes: n.cfg.Limits.MaxBlobBytes,
 		WrongClock: n.clock.IsWrong, LinkedFor: func(node string) time.Duration { return n.health.LinkedFor(node) },
 	}
 	n.replication = &links.Replication{Up: n.peers.Up, Log: n.log}
 	return nil
+}
+
+// unlistedVoters returns the hosts of the placement that are not among the peers in node.yaml.
+func (n *Node) unlistedVoters() (nodes []string) {
+	for _, h := range n.placement.Now().Hosts {
+		if _, listed := n.cfg.Peer(h.Node); !listed {
+			nodes = append(nodes, h.Node)
+		}
+	}
+	return nodes
 }
 
 func (n *Node) memberChanged(e membership.Event) {

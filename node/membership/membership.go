@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"net"
 	"net/netip"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -54,6 +55,8 @@ type Config struct {
 	// Join lists the seed nodes, and may include this node. Unreachable seeds are
 	// retried for as long as this node runs.
 	Join []Peer
+	// MoreSeeds returns further seed nodes, which may change over time. It may be nil.
+	MoreSeeds func() []Peer
 	// OnChange is called for every change, including this node's own, in order and
 	// from one goroutine. It may block, but must not call Close.
 	OnChange func(Event)
@@ -330,8 +333,12 @@ func (m *Membership) runJoin() {
 // false, it skips the nodes that are known to be alive.
 func (m *Membership) join(all bool) (reached int) {
 	var asks sync.WaitGroup
-	answers := make([]bool, len(m.cfg.Join))
-	for i, peer := range m.cfg.Join {
+	seeds := m.cfg.Join
+	if m.cfg.MoreSeeds != nil {
+		seeds = slices.Concat(seeds, m.cfg.MoreSeeds())
+	}
+	answers := make([]bool, len(seeds))
+	for i, peer := range seeds {
 		if peer.Node == m.cfg.Node || !all && m.table.isAlive(peer.Node) {
 			continue
 		}
