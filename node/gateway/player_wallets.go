@@ -29,6 +29,8 @@ const (
 	// leaderFirst uses this node's replica only if the leader does not respond, so that one
 	// shard without a quorum does not stop the players of the others.
 	leaderFirst
+	// leaderOnly fails if the leader does not respond.
+	leaderOnly
 )
 
 // callAsOperator sends a call that the gateway makes on its own behalf.
@@ -39,6 +41,9 @@ func (g *Gateway) callAsOperator(ctx context.Context, shard router.Shard, req, r
 
 func (g *Gateway) readDirectory(ctx context.Context, shard router.Shard, req *edgereelv1.ReadDirectoryRequest, fresh freshness) (*edgereelv1.ReadDirectoryResponse, error) {
 	res, replica := &edgereelv1.ReadDirectoryResponse{}, g.cfg.Replica(shard.ID)
+	if fresh == leaderOnly {
+		replica = nil
+	}
 	if replica != nil || fresh == anyReplica {
 		timeout := directoryTimeout
 		if g.cfg.FarthestRTT != nil && (replica == nil || fresh == leaderFirst) {

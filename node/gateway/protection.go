@@ -60,6 +60,9 @@ func (p protection) SignOut(ctx context.Context, req *edgereelv1.SignOutRequest)
 		return &edgereelv1.SignOutResponse{Wallets: []string{req.GetWallet()}}, p.route(ctx, ask, &edgereelv1.SignOutResponse{})
 	}
 	wallets, incomplete := p.playerWallets(ctx, req.GetPlayer(), leaderFirst)
+	if len(wallets) == 0 && incomplete == nil { // a stale replica cannot prove that there is no wallet
+		wallets, incomplete = p.playerWallets(ctx, req.GetPlayer(), leaderOnly)
+	}
 	errs := make([]error, len(wallets))
 	var work sync.WaitGroup
 	for i, id := range wallets {
