@@ -386,7 +386,7 @@ func (p *progress) giveUp(ctx context.Context, op operation) *Error {
 // namesUnreachablePart reports whether a node has said that it cannot reach a part of the cluster.
 // That explains more than the silence of the nodes in that part.
 func namesUnreachablePart(code string) bool {
-	return code == "shards_left" || code == "registry_unavailable" || code == "registry_undecided"
+	return code == "unreachable" || code == "shards_left" || code == "registry_unavailable" || code == "registry_undecided"
 }
 
 func (p *progress) fail(effect Effect) *Error {
