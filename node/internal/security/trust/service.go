@@ -152,7 +152,7 @@ func (s *Service) takeFrom(state *registry.State) error {
 // trust record is current enough to be edited.
 func (s *Service) latest(ctx context.Context) (*keystore.View, error) {
 	if !s.Follows() || s.Store.View().Ring == nil {
-		return nil, api.Refuse("not_here", "node %s does not vote, or knows no leader", s.Store.Config().Node)
+		return nil, api.Refuse("not_here", "node %s does not vote, or reaches no leader of the registry", s.Store.Config().Node)
 	}
 	s.Registry.CatchUp(ctx)
 	state := s.Registry.State()
