@@ -95,6 +95,12 @@ func (v View) voters() (names []string) {
 // Votes reports whether a node votes in a shard or in the registry.
 func (v View) Votes(node string) bool { return slices.Contains(v.voters(), node) }
 
+// MayVoteUnseen reports whether a voter that did not respond may hold a shard of which no replica
+// responded. [View.Votes] cannot know the voters of such a shard.
+func (v View) MayVoteUnseen(node string) bool {
+	return v.Status(node) == nil && slices.Contains(v.Member(node).GetRoles(), "voter") && len(v.Unseen()) > 0
+}
+
 // revoked reports whether a node was revoked and is no longer a voter in any Raft
 // group.
 func (v View) revoked(node string) bool {

@@ -105,6 +105,8 @@ type memberReport struct {
 	Votes       []uint32 `json:"votes"`              // the shards in which it votes; 0 is the release registry
 	Version     string   `json:"version"`            // empty if it is not known
 	Draining    *bool    `json:"draining,omitempty"` // whether it is running and drained; nodes of v0.2.0 and older do not report it
+	// mayVoteUnseen means that Votes may lack shards of which no replica responded.
+	mayVoteUnseen bool
 }
 
 // shardReport is the state of a shard on its most up-to-date replica.
@@ -211,6 +213,7 @@ func (r *statusReport) addMember(view admin.View, x *edgereelv1.Member) {
 	m := memberReport{
 		Node: x.GetNode(), Region: x.GetRegion(), Area: x.GetArea(), Roles: notNil(x.GetRoles()), State: x.GetState(), API: x.GetApiAddress(),
 		Mesh: x.GetMeshAddress(), Leads: notNil(x.GetLeads()), LoadPercent: x.GetLoadPercent(), Votes: []uint32{}, Version: x.GetVersion(),
+		mayVoteUnseen: view.MayVoteUnseen(x.GetNode()),
 	}
 	for _, s := range r.Shards {
 		if slices.Contains(s.Voters, m.Node) {
@@ -288,6 +291,9 @@ func (m memberReport) votes() string {
 	text := shardList(slices.DeleteFunc(slices.Clone(m.Votes), func(shard uint32) bool { return shard == 0 }), ",")
 	if slices.Contains(m.Votes, 0) {
 		text = strings.TrimPrefix(text+",registry", ",")
+	}
+	if m.mayVoteUnseen {
+		text = strings.TrimPrefix(text+",unknown", ",")
 	}
 	return cmp.Or(text, "none")
 }
