@@ -23,7 +23,7 @@ func (c *cluster) silence() {
 		switch {
 		case errors.Is(n.Err, admin.ErrOtherNode) && member.GetState() == "alive":
 			c.warn(check, "not checked: "+says, n.Silence.Do)
-		case len(c.view.Shards()) == 0 || c.view.Votes(n.Name):
+		case len(c.view.Shards()) == 0 || c.view.Votes(n.Name) || c.view.MayVoteUnseen(n.Name):
 			if stopped := c.stoppedBy(n.Name); len(stopped) > 0 {
 				says += fmt.Sprintf("; without it there is no quorum in %s", admin.GroupNames(stopped))
 			}
