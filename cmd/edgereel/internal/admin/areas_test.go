@@ -28,6 +28,7 @@ func TestView_SpareAreas(t *testing.T) {
 		"three areas":          {group("e1", "u1", "a1"), group("e1", "e2", "e3"), []string{"a", "e", "u"}},
 		"two areas":            {group("e1", "u1", "e2"), group("u1", "u2", "u3"), []string{"u"}},
 		"an unhealthy voter":   {ailing, group("e1", "e2", "e3"), []string{"a"}},
+		"a recovered shard":    {group("e1", "u1", "a1"), group("e1"), []string{"a", "u"}},
 		"a shard across areas": {group("e1", "u1", "a1"), group("e1", "e2", "u1"), []string{"a", "u"}},
 	} {
 		if got := (View{status}).spareAreas(map[uint32]*edgereelv1.GroupHealth{0: test.registry, 1: test.shard}); !slices.Equal(got, test.want) {

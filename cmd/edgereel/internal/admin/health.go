@@ -11,6 +11,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/internal/cluster/health"
+	"github.com/edgereel/edgereel/internal/cluster/placement"
 )
 
 // Health combines the leaders' verdicts on all shards and on the release registry.
@@ -157,7 +158,7 @@ func (v View) spareAreas(verdicts map[uint32]*edgereelv1.GroupHealth) []string {
 			voter.Region, within[area] = cmp.Or(area, "region "+voter.GetRegion()), true
 		}
 		var needed []string
-		if group == 0 || len(within) > 1 {
+		if group == 0 || len(within) > 1 || !v.isAtHome(group, verdict) {
 			needed = health.Judge(voters).GetNeededRegions()
 		}
 		for area := range within {
@@ -168,6 +169,19 @@ func (v View) spareAreas(verdicts map[uint32]*edgereelv1.GroupHealth) []string {
 		return spare
 	}
 	return nil
+}
+
+// isAtHome reports whether a shard whose voters are all in one area is known to belong to that area.
+// After a recovery, the survivor alone holds the shards of every area, until their own voters join.
+func (v View) isAtHome(shard uint32, verdict *edgereelv1.GroupHealth) bool {
+	voters := verdict.GetVoters()
+	if len(voters) >= placement.MinAreaRegions {
+		return true
+	}
+	return slices.ContainsFunc(v.Shards(), func(s *edgereelv1.ShardStatus) bool {
+		inHome := func(voter *edgereelv1.VoterHealth) bool { return voter.GetRegion() == s.GetHomeRegion() }
+		return s.GetShard() == shard && slices.ContainsFunc(voters, inHome)
+	})
 }
 
 func (h *Health) addUnhealthy(voter *edgereelv1.VoterHealth, group uint32) {
