@@ -8,6 +8,7 @@ import (
 	"io"
 	"log/slog"
 	"slices"
+	"time"
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
@@ -23,6 +24,9 @@ import (
 	"github.com/edgereel/edgereel/storage/blobs"
 	"github.com/edgereel/edgereel/wallet"
 )
+
+// commitTimeout is shorter than a client's attempt, so that the client learns why a change failed.
+const commitTimeout = 5 * time.Second
 
 // StudioService implements the studio API on any node. It forwards changes to the
 // registry's leader and downloads missing blobs from other nodes.
@@ -76,6 +80,8 @@ func (s *StudioService) submit(ctx context.Context, op registry.Op) error {
 		return api.RefuseWithHint("invalid", "Use the name of the person making the request.", "%q is reserved for the cluster's own actions", op.Person)
 	}
 	op.Actor = gateway.ClaimsOf(ctx).Holder()
+	ctx, cancel := context.WithTimeout(ctx, commitTimeout)
+	defer cancel()
 	_, err := s.Registry.Submit(ctx, op)
 	var refusal *registry.Refusal
 	var undecided *registry.Error
