@@ -3,6 +3,7 @@ package e2e
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -24,6 +25,7 @@ func TestChart(t *testing.T) {
 
 func (k kube) testTemplates(t *testing.T) {
 	t.Run("values", k.testValues)
+	t.Run("areas", k.testAreas)
 	t.Run("backup", k.testBackup)
 	t.Run("analytics", k.testAnalytics)
 	t.Run("browser", k.testBrowser)
@@ -76,6 +78,39 @@ func (k kube) testValues(t *testing.T) {
 		if _, err := k.try(t, "", helmOfPlan+flags); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("%s: %v, want a refusal with %q", flags, err, want)
 		}
+	}
+}
+
+// The registry and gossip span all areas, so every region must be able to call every other.
+func (k kube) testAreas(t *testing.T) {
+	for region, voter := range map[string]string{"eu-west": "eu-1", "us-north": "us-3", "ap-east": "ap-3"} {
+		rendered := k.run(t, helmTemplate+"--set-file plan=areas.yaml --set region="+region)
+		if err := k.judge(t, rendered); err != nil {
+			t.Errorf("%s: %v", region, err)
+		}
+		all := manifests(t, rendered)
+		if voters := having(podsOf(all), "metadata.name", "edgereel-voter-"+voter+"-0"); len(voters) != 1 {
+			t.Errorf("%s has %d pods of its voter %s", region, len(voters), voter)
+		}
+		policy := having(all, "kind", "NetworkPolicy")[0]
+		for _, want := range []struct {
+			rules, peers string
+			port         int
+		}{{"spec.ingress", "from", 7443}, {"spec.egress", "to", 7443}, {"spec.egress", "to", 443}} {
+			allows := func(rule manifest) bool {
+				udp := having(rule.list("ports"), "protocol", "UDP")
+				return rule[want.peers] == nil && slices.ContainsFunc(udp, func(p manifest) bool { return p.number("port") == want.port })
+			}
+			if !slices.ContainsFunc(policy.list(want.rules), allows) {
+				t.Errorf("%s of %s does not allow UDP port %d for every address", want.rules, region, want.port)
+			}
+		}
+	}
+	// In an area, a shard has one voter in each region, however many voters the region has.
+	uneven := `sed -E -e '/^voters|node: (ap-|us-[23]|eu-4)/d' -e 's/us-east, area: us/eu-west, area: eu/' areas.yaml >uneven.yaml
+		echo '  - {node: eu-5, region: eu-west, area: eu, address: "192.0.2.15:7443"}' >>uneven.yaml; `
+	if rendered := k.run(t, uneven+helmTemplate+"--set-file plan=uneven.yaml"); strings.Count(rendered, "kind: StatefulSet") != 3 {
+		t.Errorf("eu-west does not have three of the five voters:\n%s", rendered)
 	}
 }
 

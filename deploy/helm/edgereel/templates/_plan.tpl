@@ -11,6 +11,7 @@ even if the plan lists that voter as an edge.
 {{- $found := dict "voter" list "edge" list -}}
 {{- $ports := list 7443 -}}
 {{- $browsers := false -}}
+{{- $inArea := false -}}
 {{- range $plan.nodes -}}
   {{- $node := toString .node -}}
   {{- $port := regexFind ":[0-9]+$" (toString .address) -}}
@@ -19,6 +20,7 @@ even if the plan lists that voter as an edge.
   {{- end -}}
   {{- $ports = append $ports (trimPrefix ":" $port | atoi) -}}
   {{- if eq (toString .region) $.Values.region -}}
+    {{- $inArea = or $inArea .area -}}
     {{- $votes := or (not $plan.voters) (has $node (toStrings $plan.voters)) -}}
     {{- $role := ternary "voter" "edge" $votes -}}
     {{- $name := printf "%s-%s-%s" $.Release.Name $role $node -}}
@@ -42,8 +44,8 @@ even if the plan lists that voter as an edge.
 {{- if not (or $found.voter $found.edge) -}}
   {{- fail (printf "the plan has no node in region %s" .Values.region) -}}
 {{- end -}}
-{{- /* A cluster that has grown has many voters in each region, but each shard uses few of them. */ -}}
-{{- if and (gt (len $found.voter) 2) (ge (mul 2 (len $found.voter)) (len ($plan.voters | default $plan.nodes))) -}}
+{{- /* A cluster that has grown has many voters in each region, but each shard uses few of them. In an area, it uses one. */ -}}
+{{- if and (not $inArea) (gt (len $found.voter) 2) (ge (mul 2 (len $found.voter)) (len ($plan.voters | default $plan.nodes))) -}}
   {{- fail (printf "%d nodes vote in %s, so losing that region would lose the quorum; set voters in the plan" (len $found.voter) .Values.region) -}}
 {{- end -}}
 {{- toJson (dict "voters" $found.voter "edges" $found.edge "ports" (uniq $ports) "browsers" $browsers) -}}
