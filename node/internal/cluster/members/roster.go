@@ -224,17 +224,23 @@ func (ro *Roster) RegionOf(node string) string {
 func (ro *Roster) SetLeading(shard uint32, leads bool) {
 	ro.mu.Lock()
 	ro.led[shard] = leads
-	var led []uint32
+	ro.mu.Unlock()
+	// The list is read within the update, so that an older list cannot replace a newer one.
+	if err := ro.Gossip.UpdateMeta(func(s *membership.Status) { s.Leads = ro.ledShards() }); err != nil {
+		ro.Log.Warn("could not gossip which shards this node leads", "error", err)
+	}
+}
+
+func (ro *Roster) ledShards() (led []uint32) {
+	ro.mu.Lock()
+	defer ro.mu.Unlock()
 	for id, yes := range ro.led {
 		if yes {
 			led = append(led, id)
 		}
 	}
-	ro.mu.Unlock()
 	slices.Sort(led)
-	if err := ro.Gossip.UpdateMeta(func(s *membership.Status) { s.Leads = led }); err != nil {
-		ro.Log.Warn("could not gossip which shards this node leads", "error", err)
-	}
+	return led
 }
 
 // healthyShards returns the shards that are placed on this node, unless the replica has diverged.
