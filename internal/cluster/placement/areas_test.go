@@ -134,3 +134,17 @@ func TestAreas_SurviveARecovery(t *testing.T) {
 	}
 	checkAreas(t, after)
 }
+
+func TestAreas_ARecoveredFounderHoldsEveryShard(t *testing.T) {
+	recorded := inAreas(t, "")
+	for role, want := range map[config.Role]int{config.RoleVoter: 3, config.RoleEdge: 0} {
+		cfg := &config.Config{Cluster: "recovered", Node: "a1", Roles: []config.Role{role}}
+		for id := range uint32(3) {
+			cfg.Shards = append(cfg.Shards, config.Shard{ID: id + 1, Home: "d", Voters: []string{"d1", "e1", "f1"}})
+		}
+		held := slices.DeleteFunc(Resolve(cfg, recorded).Shards, func(s Shard) bool { return !s.Holds(cfg.Node) })
+		if len(held) != want {
+			t.Errorf("a node with the role %s holds %v, want %d shards", role, held, want)
+		}
+	}
+}

@@ -163,7 +163,8 @@ func Decode(record []byte) (*Placement, error) {
 //
 // A recovered or restored cluster inherits a record that names the previous cluster's
 // nodes. Only its added shards still apply, and they are placed like the first shard in
-// node.yaml. If it has areas, they and the shards' homes apply too.
+// node.yaml. If it has areas, they and the shards' homes apply too, and a recovered voter holds the
+// shards of every area.
 func Resolve(cfg *config.Config, recorded *Placement) *Placement {
 	if recorded != nil && recorded.Cluster == cfg.Cluster {
 		return recorded
@@ -195,7 +196,9 @@ func Resolve(cfg *config.Config, recorded *Placement) *Placement {
 		p.Areas = recorded.Areas
 		for _, s := range recorded.Shards {
 			if g := p.Group(s.ID); g != nil {
-				g.Home = s.Home
+				if g.Home = s.Home; cfg.HasRole(config.RoleVoter) && !g.Holds(cfg.Node) {
+					g.Joining = []string{cfg.Node}
+				}
 			}
 		}
 	}
