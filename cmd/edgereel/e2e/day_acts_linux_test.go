@@ -12,6 +12,8 @@ const (
 	interlude
 	// Afternoon acts take too long for a shuffled day, which leaves them out.
 	afternoon
+	// These acts run only in a day that names them, because many others need every shard on every voter.
+	onAreas
 	// Evening acts run in order after the players have left and the books have been audited.
 	evening
 )
@@ -83,6 +85,9 @@ var dayActs = actList{
 	{name: "drill", run: (*day).drill, needs: "backup", repeatable: true},
 
 	{name: "pack", phase: afternoon, run: (*day).packJournal, slow: true},
+
+	{name: "areas", phase: onAreas, run: (*day).adoptAreas, check: (*day).checkAreas, slow: true},
+	{name: "area-brands", phase: onAreas, run: (*day).openAreaWallets, needs: "areas brand seamless", check: (*day).checkAreaBrands, slow: true},
 
 	{name: "doctor", phase: evening, run: (*day).checkDoctor, needs: "drill"},
 	{name: "disaster", phase: evening, run: (*day).loseEverything, needs: "backup staff"},

@@ -21,7 +21,7 @@ func (d *day) finalAudit() {
 // reconcile compares every wallet with its account, and checks that there are no others.
 func (d *day) reconcile() {
 	var debtors atomic.Int64
-	accounts := slices.DeleteFunc(slices.Concat(d.accounts, d.winners), func(a *account) bool { return a.casinoToken != "" })
+	accounts := slices.DeleteFunc(slices.Concat(d.accounts, d.winners, d.areaAccounts), func(a *account) bool { return a.casinoToken != "" })
 	d.forEach(accounts, func(op *client.Operator, a *account) error {
 		res, err := op.GetWallet(d.ctx, a.wallet, false)
 		if err != nil {
@@ -39,16 +39,22 @@ func (d *day) reconcile() {
 	if d.done.has("chargebacks") && debtors.Load() == 0 {
 		d.t.Error("no chargeback left a debt")
 	}
+	// The first replicas of all shards together must have every wallet, and so must the second and the third.
+	var wallets [3]int
+	voters := d.votersByGroup()
 	for _, node := range d.voters {
 		heads, err := d.caller(node, d.file.OperatorToken).GetShards(d.ctx)
 		d.must(err)
-		wallets := 0
 		for _, head := range heads.GetShards() {
-			wallets += int(head.GetWallets())
+			replica := slices.Index(voters[head.GetShard()], node)
+			if replica < 0 {
+				d.t.Fatalf("%s has shard %d, whose voters are %v", node, head.GetShard(), voters[head.GetShard()])
+			}
+			wallets[replica] += int(head.GetWallets())
 		}
-		if want := len(accounts) + len(d.seamlessAccounts()) + len(d.erased); wallets != want {
-			d.t.Errorf("%s has %d wallets, want %d", node, wallets, want)
-		}
+	}
+	if want := len(accounts) + len(d.seamlessAccounts()) + len(d.erased); wallets != [3]int{want, want, want} {
+		d.t.Errorf("the replicas have %v wallets, want %d each; their voters are %v", wallets, want, voters)
 	}
 	d.t.Logf("%d wallets match the books, %d of them in debt", len(accounts), debtors.Load())
 	d.reconcileCasino()
@@ -67,7 +73,7 @@ func (d *day) verifyLedger() {
 		d.t.Errorf("after %d steps and %d deposits, ledger verify reports %+v", steps, deposits, v)
 	}
 	for _, s := range v.Shards {
-		if s.Replicas != len(d.voters) || !s.HashEqual || s.SumMinor != 0 {
+		if s.Replicas != len(founders) || !s.HashEqual || s.SumMinor != 0 {
 			d.t.Errorf("ledger verify reports shard %+v", s)
 		}
 	}

@@ -18,8 +18,8 @@ import (
 
 // books is the brands' back office: their tokens and their own account of every wallet.
 type books struct {
-	// brands has dayBrands, followed by the seamless brand, whose accounts are in dayCasino.
-	brands [3]brand
+	// brands has dayBrands, followed by the seamless brand, whose accounts are in dayCasino, and the added one.
+	brands [4]brand
 	// signingKeys maps an operator to its ed25519.PrivateKey.
 	signingKeys sync.Map
 	accounts    []*account
@@ -87,6 +87,9 @@ var dayBrands = []string{"acme", "rival"}
 func (d *day) issueBrandTokens() {
 	for i, operator := range dayBrands {
 		d.ask(&d.brands[i], "cluster", "token", operator, "--role", "operator")
+	}
+	if d.done.has("area-brands") {
+		d.issueAddedBrandToken()
 	}
 }
 

@@ -21,8 +21,12 @@ games:
 func (d *day) addBrand() {
 	path := filepath.Join(d.home, "catalogue.yaml")
 	d.must(os.WriteFile(path, []byte(dayCatalogue), 0o600))
+	create := []string{"operator", "create", "nova", "--profile", "GB", "--reason", "new contract"}
+	if d.hasAreas() {
+		create = append(create, "--area", dayAddedBrandArea)
+	}
 	for range 2 { // the second time is a retry
-		d.ok(d.run("operator", "create", "nova", "--profile", "GB", "--reason", "new contract"))
+		d.ok(d.run(create...))
 		d.ok(d.run("operator", "catalogue", "set", "nova", path, "--if-revision", "1", "--reason", "first games"))
 	}
 	d.checkAddedBrand()

@@ -60,11 +60,15 @@ func (d *day) writePlan(cluster, more string) {
 	d.t.Helper()
 	d.dir, d.edges, d.addresses = filepath.Join(d.home, cluster), nil, map[string]string{}
 	var err error
-	d.port, err = provision.FreePorts(40)
+	d.port, err = provision.FreePorts(60)
 	d.must(err)
 	plan := "cluster: " + cluster + "\n" + more + dayOperators + "\nnodes:\n"
 	for _, node := range d.voters {
-		plan += fmt.Sprintf("  - {node: %s, region: %s, address: %q, listen: %q}\n", node, regionOf(node), d.address(node), d.listenAddress(node))
+		region := regionOf(node)
+		if d.hasAreas() {
+			region += ", area: " + dayAreaOf(region)
+		}
+		plan += fmt.Sprintf("  - {node: %s, region: %s, address: %q, listen: %q}\n", node, region, d.address(node), d.listenAddress(node))
 	}
 	d.must(os.WriteFile(filepath.Join(d.home, "plan.yaml"), []byte(plan), 0o600))
 }
@@ -90,7 +94,11 @@ func (d *day) startVoters() {
 		d.startForwarder(node)
 		d.start(node)
 	}
-	d.awaitVoters(d.voters...)
+	if d.hasAreas() {
+		d.awaitGroups(func(voters []string) bool { return len(voters) == 3 }) // awaitHealthy checks which
+	} else {
+		d.awaitVoters(d.voters...)
+	}
 	d.initialToken = d.readFile().OperatorToken
 	d.ok(d.run("cluster", "token", "sre", "--role", "admin,auditor", "--into", filepath.Join(d.dir, "cluster.json")))
 	actor := "admin:acme"
@@ -190,8 +198,8 @@ func (d *day) awaitStatus(node string) (status *edgereelv1.StatusResponse) {
 	return status
 }
 
-// awaitHealthy waits until all members see each other, and every voter votes in every
-// group and has applied what any voter had applied when the wait began.
+// awaitHealthy waits until all members see each other, and every voter votes in all of its
+// groups and has applied what any voter had applied when the wait began.
 func (d *day) awaitHealthy() {
 	d.t.Helper()
 	targetSeq := map[uint32]uint64{} // shard 0 is the registry
@@ -200,12 +208,13 @@ func (d *day) awaitHealthy() {
 			targetSeq[group.GetShard()] = max(targetSeq[group.GetShard()], group.GetShardSeq())
 		}
 	}
+	voters := d.votersByGroup()
 	for _, node := range d.members() {
-		d.await(node+" to be healthy", func() error { return d.checkHealth(node, targetSeq) })
+		d.await(node+" to be healthy", func() error { return d.checkHealth(node, voters, targetSeq) })
 	}
 }
 
-func (d *day) checkHealth(node string, targetSeq map[uint32]uint64) error {
+func (d *day) checkHealth(node string, voters map[uint32][]string, targetSeq map[uint32]uint64) error {
 	status, err := d.statusOf(node)
 	if err != nil {
 		return err
@@ -218,13 +227,19 @@ func (d *day) checkHealth(node string, targetSeq map[uint32]uint64) error {
 	if node == dayEdge {
 		return nil
 	}
-	if len(status.GetShards()) != d.shards {
-		return fmt.Errorf("it has %d shards", len(status.GetShards()))
+	shards := 0
+	for group := range voters {
+		if group != 0 && slices.Contains(voters[group], node) {
+			shards++
+		}
+	}
+	if len(status.GetShards()) != shards {
+		return fmt.Errorf("it has %d shards, want %d", len(status.GetShards()), shards)
 	}
 	for _, group := range raftGroups(status) {
-		sameVoters := slices.Equal(slices.Sorted(slices.Values(group.GetVoters())), slices.Sorted(slices.Values(d.voters)))
+		sameVoters := slices.Equal(slices.Sorted(slices.Values(group.GetVoters())), slices.Sorted(slices.Values(voters[group.GetShard()])))
 		if want := targetSeq[group.GetShard()]; !sameVoters || group.GetLeader() == "" || group.GetTrouble() != "" || len(group.GetMissing()) > 0 || group.GetShardSeq() < want {
-			return fmt.Errorf("got {%v}, want voters %v at sequence %d", group, d.voters, want)
+			return fmt.Errorf("got {%v}, want voters %v at sequence %d", group, voters[group.GetShard()], want)
 		}
 	}
 	for _, module := range status.GetModules() {

@@ -69,7 +69,7 @@ func TestLong_ShuffledDay(t *testing.T) {
 // cluster has three shards and cannot add any.
 func TestLongDay(t *testing.T) {
 	tier.Long(t)
-	acts := dayActs.where(func(a dayAct) bool { return a.phase != interlude })
+	acts := dayActs.where(func(a dayAct) bool { return a.phase != interlude && a.phase != onAreas })
 	runDay(t, dayScript{acts: acts, from: released.V020, s3: true, wallets: dayNumber(t, dayWalletsEnv, tier.Soak(5000, 50_000), dayMinWallets)})
 }
 
@@ -85,6 +85,18 @@ func TestLong_ContinentsDay(t *testing.T) {
 	tier.Long(t)
 	t.Setenv(dayNetworkEnv, continents.Name)
 	runDay(t, chosenScript(t))
+}
+
+// TestLong_AreasDay upgrades three continents from v0.6.0, and turns each into an area. The rest of
+// the day runs on those nine voters.
+func TestLong_AreasDay(t *testing.T) {
+	tier.Long(t)
+	t.Setenv(dayActsEnv, cmp.Or(os.Getenv(dayActsEnv), `import revoke upgrade wallets areas backup analytics signatures staff isolation
+		brand language seamless area-brands jackpots currency bulk-credit release add-shard rotate replace-voter chargebacks
+		promotion protection late-limits erasure forwarder-drops kill-region launch restart crash restore drill doctor disaster`))
+	script := chosenScript(t)
+	script.from = released.V060
+	runDay(t, script)
 }
 
 func chosenScript(t *testing.T) dayScript {
@@ -221,6 +233,8 @@ type day struct {
 	erased []*account
 	// winners are reserved for the act "jackpots". Those of the transfer brand are not in accounts.
 	winners []*account
+	// areaAccounts belong to the added brand. They are not in accounts either.
+	areaAccounts []*account
 
 	// casino is nil until the act "seamless".
 	casino *dayCasino

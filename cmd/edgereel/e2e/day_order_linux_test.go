@@ -71,8 +71,8 @@ func namedActs(names string) (acts actList, err error) {
 	return append(acts.where(func(a dayAct) bool { return a.phase != evening }), last...), nil
 }
 
-// shuffledActs draws an order of all but the afternoon acts. It adds a shard on each side of the
-// restore, and every interlude is followed by at least one daytime act.
+// shuffledActs draws an order of all but the afternoon acts and those on areas. It adds a shard on
+// each side of the restore, and every interlude is followed by at least one daytime act.
 func shuffledActs(seed uint64) actList {
 	random := rand.New(rand.NewPCG(seed, 0))
 	acts := dayActs.in(morning)
@@ -103,7 +103,7 @@ func TestActs_Shuffled(t *testing.T) {
 		if again, err := namedActs(acts.String()); err != nil || again.String() != shuffledActs(seed).String() {
 			t.Fatalf("seed %d gives %s, which is repeated as %s: %v", seed, acts, again, err)
 		}
-		if missing := dayActs.where(func(a dayAct) bool { return a.phase != afternoon && !acts.has(a.name) }); len(missing) > 0 {
+		if missing := dayActs.where(func(a dayAct) bool { return a.phase != afternoon && a.phase != onAreas && !acts.has(a.name) }); len(missing) > 0 {
 			t.Fatalf("seed %d leaves out %s", seed, missing)
 		}
 		for i, a := range acts {

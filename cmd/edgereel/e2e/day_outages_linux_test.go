@@ -63,9 +63,15 @@ func (d *day) workWithout(node string) {
 	d.forEach(d.sample(31), func(op *client.Operator, a *account) error { return d.credit(op, a, d.act, 25) })
 	survivors := d.votersExcept(node)
 	d.await("the other voters to lead", func() error {
-		for _, group := range raftGroups(d.awaitStatus(survivors[0])) {
-			if !slices.Contains(survivors, group.GetLeader()) {
-				return fmt.Errorf("group %d has leader %q", group.GetShard(), group.GetLeader())
+		witnesses := survivors[:1]
+		if d.hasAreas() { // no voter has every shard
+			witnesses = survivors
+		}
+		for _, witness := range witnesses {
+			for _, group := range raftGroups(d.awaitStatus(witness)) {
+				if !slices.Contains(survivors, group.GetLeader()) {
+					return fmt.Errorf("at %s, group %d has leader %q", witness, group.GetShard(), group.GetLeader())
+				}
 			}
 		}
 		return nil

@@ -20,6 +20,7 @@ func (d *day) moveToRestoredCluster() {
 	d.leaveWinPending()
 	d.ok(d.run("backup", "now"))
 	d.killNodes()
+	d.checkStoredAreas()
 	d.restore()
 	d.configureVoters()
 	d.startRestored(d.recorder.Observe)

@@ -33,7 +33,7 @@ func (d *day) addSeamlessBrand() {
 		d.connectCasino(node)
 		d.ok(d.runAny("node", "reload", "--config", d.path(node, "node.yaml")))
 	}
-	d.setSeamlessBrand(&edgereelv1.SetBrandRequest{Create: true, Seamless: true, Jurisdiction: new("MT"), Reason: "new contract"})
+	d.setSeamlessBrand(&edgereelv1.SetBrandRequest{Create: true, Seamless: true, Jurisdiction: new("MT"), Area: d.ifAreas(daySeamlessArea), Reason: "new contract"})
 	d.issueSeamlessTokens()
 
 	for i, player := range slices.Concat(founders, []string{"promoted", "in-bonus", dayOwedPlayer}) {

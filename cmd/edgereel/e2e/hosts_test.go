@@ -143,6 +143,14 @@ func (h *hosts) admit(node string) {
 // awaitVoters waits until every group has a leader and exactly these voters.
 func (h *hosts) awaitVoters(want ...string) {
 	h.t.Helper()
+	h.awaitGroups(func(voters []string) bool {
+		return slices.Equal(slices.Sorted(slices.Values(voters)), slices.Sorted(slices.Values(want)))
+	})
+}
+
+// awaitGroups waits until every group has a leader and voters that fit.
+func (h *hosts) awaitGroups(fit func(voters []string) bool) {
+	h.t.Helper()
 	type group struct {
 		Leader string
 		Voters []string
@@ -155,7 +163,7 @@ func (h *hosts) awaitVoters(want ...string) {
 		}
 		r = h.run("cluster", "status", "--json")
 		return json.Unmarshal([]byte(r.stdout), &status) == nil && !slices.ContainsFunc(append(status.Shards, status.Registry), func(g group) bool {
-			return g.Leader == "" || !slices.Equal(slices.Sorted(slices.Values(g.Voters)), slices.Sorted(slices.Values(want)))
+			return g.Leader == "" || !fit(g.Voters)
 		})
 	})
 }
