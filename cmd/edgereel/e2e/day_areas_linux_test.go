@@ -189,7 +189,7 @@ func (d *day) checkAreaBrands() {
 	}
 	for _, node := range d.members() {
 		here := d.signingClient(nil, node)
-		d.forEach(slices.Concat(d.areaAccounts, d.seamlessAccounts()), func(_ *client.Operator, a *account) error {
+		d.forEach(slices.Concat(d.areaAccounts, d.casino.accounts[:len(founders)]), func(_ *client.Operator, a *account) error {
 			if a.limited {
 				return nil
 			}

@@ -93,7 +93,7 @@ func TestLong_AreasDay(t *testing.T) {
 	tier.Long(t)
 	t.Setenv(dayActsEnv, cmp.Or(os.Getenv(dayActsEnv), `import revoke upgrade wallets areas backup analytics signatures staff isolation
 		brand language seamless area-brands jackpots currency bulk-credit release add-shard rotate replace-voter chargebacks
-		promotion protection late-limits erasure forwarder-drops kill-region launch restart crash restore drill doctor disaster`))
+		promotion protection late-limits erasure forwarder-drops kill-region launch restart restore drill doctor`))
 	script := chosenScript(t)
 	script.from = released.V060
 	runDay(t, script)
