@@ -12,7 +12,7 @@ const (
 	interlude
 	// Afternoon acts take too long for a shuffled day, which leaves them out.
 	afternoon
-	// These acts run only in a day that names them, because many others need every shard on every voter.
+	// Acts on areas run only in a day that names them, because a few others need every shard on every voter.
 	onAreas
 	// Evening acts run in order after the players have left and the books have been audited.
 	evening
