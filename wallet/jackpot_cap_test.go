@@ -185,6 +185,7 @@ func samplesV10() []wallet.Op {
 	pool := &profile.Settings.Jackpots[0]
 	pool.CapRule = wallet.CapRuleEqualShares
 	play.Jackpot.Terms = pool.Terms()
+	profile.Settings.Area = &wallet.OperatorArea{Name: "eu", Shards: []uint32{1, 2, 300}}
 	return []wallet.Op{profile, play}
 }
 
