@@ -756,5 +756,5 @@ tests:
     promql_expr_test:
       - {eval_time: 6m, expr: 'ALERTS{alertname="EdgereelCutOffFromRegistry", alertstate="firing"}'}
       - eval_time: 8m
-        expr: 'count by (region) (ALERTS{alertname="EdgereelCutOffFromRegistry", alertstate="firing"})'
-        exp_samples: [{labels: '{region="ap-south"}', value: 1}]
+        expr: 'count by (alertname, region) (ALERTS{alertname="EdgereelCutOffFromRegistry", alertstate="firing"})'
+        exp_samples: [{labels: '{alertname="EdgereelCutOffFromRegistry", region="ap-south"}', value: 1}]
