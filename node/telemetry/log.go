@@ -61,6 +61,7 @@ func StdLog(logger *slog.Logger, component string) *log.Logger {
 // link. The metrics count suspicions, and the node itself logs a member that is declared dead.
 func lostProbe(msg string) bool {
 	return strings.HasPrefix(msg, "memberlist: Failed fallback TCP ping: timeout") ||
+		strings.HasPrefix(msg, "memberlist: Failed to send ack: ") && strings.Contains(msg, "canceled by remote") || // the other side of that timeout
 		strings.HasPrefix(msg, "memberlist: Suspect ") ||
 		strings.HasPrefix(msg, "memberlist: Refuting a suspect message")
 }

@@ -276,7 +276,10 @@ func TestHCLog_KeepsLevelsAndNames(t *testing.T) {
 	raft.Error("broken", "error", errors.New("disk"), "servers", hclog.Fmt("%+v", []int{1}), "took", time.Second, "node", "us-east-1", "peer", struct{ ID string }{"ap-south-1"})
 	raft.Log(hclog.Off, "never")
 	raft.Error("failed to heartbeat to") // several a second while a peer is away
-	telemetry.StdLog(tel.Log, "gossip").Print("[WARN] memberlist: refuting")
+	gossip := telemetry.StdLog(tel.Log, "gossip")
+	gossip.Print("[WARN] memberlist: refuting")
+	gossip.Print("[ERR] memberlist: Failed to send ack: stream 76 canceled by remote with error code 0")
+	gossip.Print("[ERR] memberlist: Failed to send ack: no route to host")
 	raft.StandardLogger(nil).Print("plain")
 	got := lines(t, &out)
 	want := []struct{ level, msg, component string }{
@@ -285,6 +288,8 @@ func TestHCLog_KeepsLevelsAndNames(t *testing.T) {
 		{"ERROR", "broken", "raft"},
 		{"DEBUG", "failed to heartbeat to", "raft"},
 		{"WARN", "memberlist: refuting", "gossip"},
+		{"DEBUG", "memberlist: Failed to send ack: stream 76 canceled by remote with error code 0", "gossip"},
+		{"ERROR", "memberlist: Failed to send ack: no route to host", "gossip"},
 		{"INFO", "plain", "raft"},
 	}
 	if len(got) != len(want) {
