@@ -37,9 +37,12 @@ func (r *run) startPlayers(ctx context.Context) <-chan error {
 		return done
 	}
 	cfg, l := r.workload(group, seats, r.game()), r.cfg.Scenario.Load
-	defer r.startBanking(ctx, cfg)
+	areas := splitByArea(r.cfg.Scenario, cfg, r.shardOfSeat)
+	for _, area := range areas {
+		defer r.startBanking(ctx, area)
+	}
 	if !l.OwnClients {
-		go func() { done <- usual(ctx, cfg) }()
+		go func() { done <- playAll(ctx, areas) }()
 		return done
 	}
 	arrived := make(chan struct{})
@@ -74,11 +77,7 @@ func (r *run) openBrand(ctx context.Context, group uint64, keeper *casino) ([]lo
 	open := func(batch, size int) ([]load.Seat, error) {
 		return r.openWallets(ctx, fmt.Sprintf("%d-%d", group, batch), size, openAtOnce, keeper)
 	}
-	seats, err := coverage.Choose(s.Load.Players, s.Target.Shards, open, func(seat load.Seat) uint32 {
-		value, _ := r.walletShards.Load(seat.Wallet)
-		shard, _ := value.(uint32)
-		return shard
-	})
+	seats, err := coverage.Choose(s.Load.Players, s.Target.Shards, open, r.shardOfSeat)
 	if err == nil && s.Load.Jackpots {
 		err = r.offerJackpots(ctx, seats, keeper != nil)
 	}
@@ -86,6 +85,12 @@ func (r *run) openBrand(ctx context.Context, group uint64, keeper *casino) ([]lo
 		r.startLaunches(ctx, seats)
 	}
 	return seats, err
+}
+
+func (r *run) shardOfSeat(seat load.Seat) uint32 {
+	value, _ := r.walletShards.Load(seat.Wallet)
+	shard, _ := value.(uint32)
+	return shard
 }
 
 // openWallets opens and funds wallets. The label makes their players' names unique.
