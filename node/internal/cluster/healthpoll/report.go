@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -12,6 +13,9 @@ import (
 
 // maxPendingWrite is how long a write may wait for a healthy disk.
 const maxPendingWrite = 2 * time.Second
+
+// slowDisk is the trouble of every replica on a disk that exceeds maxPendingWrite.
+var slowDisk = fmt.Sprintf("a write has waited more than %s for the disk", maxPendingWrite)
 
 // notInitialized is the trouble of a replica that has applied nothing.
 const notInitialized = "the shard is not initialized yet"
@@ -56,6 +60,10 @@ func (s *Service) report(p *poll, now sample) report {
 	for group, st := range now {
 		st.DueIndex = p.own[0][group].commitIndex
 		st.Leader = cmp.Or(st.Leader, p.own[len(p.own)-1][group].Leader) // a leadership transfer is no fault
+		// A disk whose writes are all slow would otherwise look healthy at the start of each one.
+		if !st.hasOwnFault() && slices.ContainsFunc(p.own, func(earlier sample) bool { return earlier[group].Trouble == slowDisk }) {
+			st.Trouble = slowDisk
+		}
 		r.Replicas[group] = st.Replica
 	}
 	for name, other := range p.peers {
@@ -88,7 +96,7 @@ func (s *Service) state(group uint32) (st state) {
 		}
 	}
 	if pending, _ := s.DiskLag(); pending > maxPendingWrite && !st.hasOwnFault() {
-		st.Trouble = fmt.Sprintf("a write has waited more than %s for the disk", maxPendingWrite)
+		st.Trouble = slowDisk
 	}
 	return st
 }
