@@ -22,7 +22,8 @@ var movedPages = map[string]string{
 // releasedPages are the pages and headings that releases name and that have not moved.
 var releasedPages = []string{
 	"casino/seamless-wallet.md", "data/change-feed.md", "data/proofs.md", "design/ARCHITECTURE.md",
-	"operate/backup.md#schedule-the-drill", "operate/disasters.md", "operate/install.md",
+	"operate/areas.md#when-an-area-is-cut-off", "operate/backup.md#schedule-the-drill", "operate/disasters.md",
+	"operate/game-day.md", "operate/install.md", "reference/game-checks.md#releases-that-were-exposed",
 	"operate/kubernetes.md", "operate/members.md", "operate/monitoring.md",
 	"reference/abi.md", "reference/analytics.md", "reference/errors.md", "reference/node-yaml.md", "reference/report-schema.md",
 }
