@@ -232,7 +232,7 @@ func (m *Module) run(in *instance, s *Step, p *plan, out *Outcome) error {
 	in.draws, in.limit = s.Draws, m.manifest.MaxDraws
 	length, err := in.call(in.play, headerSize+len(s.State), m.fuelPerStep)
 	in.draws = nil
-	out.DrawCount, out.Fuel = len(s.Draws.log), m.fuelPerStep-max(0, int64(in.fuel.Get()))
+	out.DrawCount, out.Fuel = len(s.Draws.log), m.fuelUsed(in)
 	if err != nil {
 		return m.failedStep(s, m.fault(in, err))
 	}
@@ -252,6 +252,9 @@ func (m *Module) run(in *instance, s *Step, p *plan, out *Outcome) error {
 	}
 	return nil
 }
+
+// fuelUsed returns the fuel that the instance's latest step used.
+func (m *Module) fuelUsed(in *instance) int64 { return m.fuelPerStep - max(0, int64(in.fuel.Get())) }
 
 // call refuels the instance and calls f with the length of the input.
 func (in *instance) call(f api.Function, length int, fuel int64) (int32, error) {

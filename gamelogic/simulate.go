@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+
+	"github.com/edgereel/edgereel/gamelogic/internal/paths"
 )
 
 // MaxRoundSteps is the number of steps after which a simulation gives up on a round
@@ -23,7 +25,8 @@ type Simulator struct {
 	// states holds two buffers that take turns storing Outcome.State, so that a step's
 	// output does not overwrite its own input state.
 	states   [2][]byte
-	restores bool // false for NewUnrestored
+	restores bool            // false for NewUnrestored
+	recorder *paths.Recorder // nil outside a release check
 }
 
 // NewSimulator returns a Simulator with its own module instance, separate from the
@@ -47,7 +50,7 @@ func (m *Module) newSimulator(ctx context.Context, restores bool) (*Simulator, e
 		m.host.removeSimulator(m)
 		return nil, err
 	}
-	return &Simulator{m: m, in: in, restores: restores}, nil
+	return &Simulator{m: m, in: in, restores: restores, recorder: paths.NewRecorder(ctx)}, nil
 }
 
 // Guess returns false.
@@ -105,11 +108,30 @@ func (s *Simulator) PlayInto(st *Step, out *Outcome) error {
 		return err
 	}
 	err = s.m.run(s.in, st, &p, out)
+	if s.recorder != nil && s.restores {
+		s.record(st, &p, out, err)
+	}
 	if len(out.State) > 0 { // copy the state, because Advise could overwrite the instance's memory
 		s.states[0], s.states[1] = s.states[1], append(s.states[0][:0], out.State...)
 		out.State = s.states[1]
 	}
 	return err
+}
+
+// record offers the step that was just played to the release check's sample.
+func (s *Simulator) record(st *Step, p *plan, out *Outcome, err error) {
+	step, result := &s.recorder.Step, paths.Result{WinMinor: out.WinMinor, Open: len(out.State) > 0, Failed: err != nil}
+	step.Mode, step.Action, step.Choice, step.State = p.mode, p.action, st.Choice, st.State
+	step.StakeMinor, step.WonMinor, step.WonFraction, step.Fuel = st.StakeMinor, st.WonMinor, st.WonFraction, out.Fuel
+	if err != nil { // the outcome of a refusal is empty
+		step.Fuel = s.m.fuelUsed(s.in)
+	}
+	values, log := step.Values[:0], st.Draws.log
+	for i := range log {
+		values, result.LastBound = append(values, log[i].Value), log[i].Bound
+	}
+	step.Values = values
+	s.recorder.Record(result)
 }
 
 // Round plays a whole round with the declared strategy (Advise) and returns its
@@ -141,5 +163,8 @@ func (s *Simulator) Close() {
 	}
 	s.in.close(context.Background())
 	s.in = nil
+	if s.recorder != nil {
+		s.recorder.Close()
+	}
 	s.m.host.removeSimulator(s.m)
 }

@@ -94,7 +94,12 @@ func (c *checker) betLevels(ctx context.Context, s *modeState, limit time.Durati
 		var failed error
 		var done atomic.Uint64
 		tell := func() { c.progress(StageExact, done.Load(), strategy.ScoutParts+levelParts) }
-		err := c.within(ctx, limit, tell, func(ctx context.Context) { result, failed = c.replayLevels(ctx, s, &done) })
+		err := c.within(ctx, limit, tell, func(ctx context.Context) {
+			failed = c.recording(ctx, func(ctx context.Context) (err error) {
+				result, err = c.replayLevels(ctx, s, &done)
+				return err
+			})
+		})
 		if errors.Is(err, errBudget) {
 			c.r.BudgetSpent = true
 			c.add(StageSimulate, checkLevels, name, Unproved, nil, "the moves of mode %q were not compared at other stakes: raise the budget, or declare unit_stake in the manifest", name)

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/gamelogic"
+	"github.com/edgereel/edgereel/gamelogic/internal/paths"
 	"github.com/edgereel/edgereel/gamelogic/meter"
 	"github.com/edgereel/edgereel/gamelogic/proof"
 	"github.com/edgereel/edgereel/gamelogic/table"
@@ -36,6 +37,9 @@ type checker struct {
 	corpus []*sample         // sample steps that later stages replay and mutate
 	done   uint64            // progress of the current stage
 	modes  []*modeState      // parallel to r.Modes
+
+	paths      *paths.Sample // of all steps played; nil for a table, and in Measure
+	unrecorded bool          // the check resumed from a checkpoint that has no such sample
 
 	scripts map[string]string // the rounds that checks failed on, by Result.Detail
 
@@ -157,6 +161,9 @@ func (c *checker) stages(ctx context.Context) error {
 		}
 	}
 	c.judgeAll()
+	if err := c.interpreted(ctx); err != nil {
+		return err
+	}
 	slices.SortStableFunc(c.r.Checks, func(a, b Result) int { return slices.Index(Stages(), a.Stage) - slices.Index(Stages(), b.Stage) })
 	c.repeatFailures(ctx)
 	return c.repeatLargestWins(ctx)

@@ -36,6 +36,8 @@ func (s *sample) difference(out gamelogic.Outcome, err error, restored bool) str
 		return fmt.Sprintf("it fails with %v", err)
 	case out.WinMinor != s.out.WinMinor:
 		return fmt.Sprintf("it pays %d instead of %d", out.WinMinor, s.out.WinMinor)
+	case out.WinFraction != s.out.WinFraction:
+		return "it pays another fraction of a minor unit"
 	case out.DrawCount != s.out.DrawCount:
 		return fmt.Sprintf("it takes %d draws instead of %d", out.DrawCount, s.out.DrawCount)
 	case out.Closed != s.out.Closed || !bytes.Equal(out.State, s.out.State) || fmt.Sprint(out.NextActions) != fmt.Sprint(s.out.NextActions):

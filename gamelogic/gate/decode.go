@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/edgereel/edgereel/gamelogic"
+	"github.com/edgereel/edgereel/gamelogic/internal/paths"
 	"github.com/edgereel/edgereel/gamelogic/meter"
 	"github.com/edgereel/edgereel/gamelogic/table"
 )
@@ -31,7 +32,7 @@ func (c *checker) decode(ctx context.Context) error {
 		c.refused(err)
 		return nil
 	}
-	c.host, c.m, c.game = host, m, m
+	c.host, c.m, c.game, c.paths = host, m, m, paths.NewSample(c.cfg.Seed)
 	c.brief = c.brief || m.Profile() != gamelogic.ProfilePure
 	c.r.Manifest, c.r.Profile, c.r.ABI = m.Manifest(), string(m.Profile()), fmt.Sprintf("1.%d", m.ABIMinor())
 	c.r.Fuel.PerStep, c.r.Fuel.PerInit = m.Fuel()

@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/binary"
-	"errors"
 	"fmt"
 
 	"github.com/edgereel/edgereel/gamelogic"
@@ -34,7 +33,7 @@ func (c *checker) effort() effort {
 	return effort{corpus: 1000, fresh: 100, interpreted: 60, fuzzed: 2000}
 }
 
-// determinism replays the same steps in different instances and engines, to check that
+// determinism replays the same steps in different instances, to check that
 // an outcome depends only on the step's input.
 func (c *checker) determinism(ctx context.Context) error {
 	e := c.effort()
@@ -46,12 +45,14 @@ func (c *checker) determinism(ctx context.Context) error {
 		c.skip(StageDeterminism, "fresh", "no step could be played")
 		return nil
 	}
-	total := uint64(2*len(c.corpus) + e.fresh + e.interpreted)
-	ways := []func(context.Context, effort, uint64, uint64) (uint64, error){c.fresh, c.interpreted, c.shuffled}
+	total := uint64(2*len(c.corpus) + e.fresh)
+	ways := []func(context.Context, effort, uint64, uint64) (uint64, error){c.fresh, c.shuffled}
 	if c.m == nil {
 		total, ways = uint64(e.fresh), ways[:1]
-		c.skip(StageDeterminism, "interpreter", "a table has no code")
+		c.skip(StageDeterminism, checkInterpreter, "a table has no code")
 		c.skip(StageDeterminism, "shuffled", "a table cannot have hidden state")
+	} else if err := c.recording(ctx, c.recordCorpus); err != nil {
+		return err
 	}
 	for _, part := range ways {
 		if c.done, err = part(ctx, e, c.done, total); err != nil {
@@ -80,42 +81,6 @@ func (c *checker) fresh(ctx context.Context, e effort, done, total uint64) (uint
 		c.progress(StageDeterminism, done, total)
 	}
 	c.add(StageDeterminism, "fresh", "", Pass, nil, "%d steps come out the same in fresh instances as in pooled ones", n)
-	return done, nil
-}
-
-// interpreted replays sample steps in the interpreter.
-func (c *checker) interpreted(ctx context.Context, e effort, done, total uint64) (_ uint64, err error) {
-	cfg := c.hostConfig()
-	cfg.Interpreter, cfg.CompileCacheDir = true, ""
-	host, err := gamelogic.NewHost(ctx, cfg)
-	if err != nil {
-		return done, err
-	}
-	defer func() { err = errors.Join(err, host.Close()) }()
-	m, err := host.Load(ctx, c.cfg.Wasm)
-	if err != nil {
-		if ctx.Err() != nil {
-			return done, context.Cause(ctx)
-		}
-		c.add(StageDeterminism, "interpreter", "", Fail, nil, "the compiler accepts the module, but the interpreter rejects it: %v", err)
-		return done, nil
-	}
-	n := 0
-	for i := 0; i < len(c.corpus) && n < e.interpreted; i += max(1, len(c.corpus)/e.interpreted) {
-		s := c.corpus[i]
-		out, err := m.Play(ctx, s.again())
-		if err := interrupted(ctx, err); err != nil {
-			return done, err
-		}
-		n++
-		done++
-		if d := s.difference(out, err, true); d != "" {
-			c.add(StageDeterminism, "interpreter", s.step.Mode, Fail, nil, "the interpreter disagrees with the compiler: %s (%s)", d, s.where())
-			return done, nil
-		}
-		c.progress(StageDeterminism, done, total)
-	}
-	c.add(StageDeterminism, "interpreter", "", Pass, nil, "%d steps come out the same interpreted and compiled", n)
 	return done, nil
 }
 

@@ -72,8 +72,11 @@ func (c *checker) enumerate(ctx context.Context, s *modeState, index int, limit 
 	tell := func() { c.progress(StageExact, done.Load(), known.Load()) }
 	e := &enumeration{}
 	err := c.within(ctx, limit, tell, func(ctx context.Context) {
-		var err error
-		if e.Result, err = proof.Exact(ctx, c.game, cfg); err != nil {
+		err := c.recording(ctx, func(ctx context.Context) (err error) {
+			e.Result, err = proof.Exact(ctx, c.game, cfg)
+			return err
+		})
+		if err != nil {
 			e.Result.Countable = false
 			if !errors.Is(err, proof.ErrTooLarge) {
 				e.Fault = err.Error()
@@ -211,14 +214,19 @@ func (c *checker) maxLeaves() uint64 { return c.withinFuel(c.cfg.MaxLeaves) }
 // withinFuel reduces a number of steps if necessary, to stay within maxWalkFuel.
 // Fuel is deterministic, so the result is the same on every machine.
 func (c *checker) withinFuel(steps uint64) uint64 {
+	if mean := c.meanFuel(); mean > 0 {
+		return min(steps, maxWalkFuel/mean)
+	}
+	return steps
+}
+
+// meanFuel returns the fuel of an average step, or 0 if none was played.
+func (c *checker) meanFuel() uint64 {
 	var spent uint64
 	for _, s := range c.corpus {
 		spent += uint64(s.out.Fuel)
 	}
-	if spent == 0 {
-		return steps
-	}
-	return min(steps, maxWalkFuel/max(1, spent/uint64(len(c.corpus))))
+	return spent / max(1, uint64(len(c.corpus)))
 }
 
 func exactFigures(res *proof.ExactResult, costMinor, stakeMinor int64) *Exact {

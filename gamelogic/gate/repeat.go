@@ -23,8 +23,8 @@ func (c *checker) repeatFailures(ctx context.Context) {
 			continue
 		}
 		left--
-		// No round leads to a fuzzed step, and one that differs between stakes is whole and need not trap.
-		if result.Stage != StageFuzz && result.Name != checkLevels {
+		// No round leads to a fuzzed step, and one that differs between stakes or engines need not trap.
+		if result.Stage != StageFuzz && result.Name != checkLevels && result.Name != checkInterpreter {
 			script = proof.FailingRound(ctx, c.game, script)
 		}
 		switch {

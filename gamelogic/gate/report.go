@@ -222,6 +222,12 @@ func (r *Report) Passed() bool {
 // Failures lists the checks that failed, in their order.
 func (r *Report) Failures() []Result { return r.with(Fail) }
 
+// EngineFailed reports whether the game engine computed a step of the module wrongly. The module cannot
+// be released then, but no failure in the report shows a fault of its own.
+func (r *Report) EngineFailed() bool {
+	return slices.ContainsFunc(r.Failures(), func(c Result) bool { return c.Name == checkInterpreter })
+}
+
 // Open returns the checks whose verdict is Unproved, in order.
 func (r *Report) Open() []Result { return r.with(Unproved) }
 

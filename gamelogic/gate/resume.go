@@ -6,6 +6,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"time"
+
+	"github.com/edgereel/edgereel/gamelogic/internal/paths"
 )
 
 // stateVersion must change whenever savedState or the way in which rounds are played and
@@ -18,6 +20,8 @@ type savedState struct {
 	Spent, Budget time.Duration
 	Modes         []savedMode
 	BooksValid    bool
+	Paths         *paths.Sample // nil for a table, and up to v0.7.0
+	Unrecorded    bool
 }
 
 // savedMode holds the results of a mode that are expensive to compute.
@@ -40,7 +44,10 @@ func (c *checker) checkpoint() {
 	if c.cfg.Checkpoint == nil || len(c.modes) == 0 || c.cfg.Table.Err() != nil {
 		return
 	}
-	state := savedState{Spent: c.spent(), Budget: c.cfg.Budget, BooksValid: c.booksValid}
+	state := savedState{Spent: c.spent(), Budget: c.cfg.Budget, BooksValid: c.booksValid, Paths: c.paths, Unrecorded: c.unrecorded}
+	if c.paths != nil {
+		c.paths.Trim()
+	}
 	for _, s := range c.modes {
 		state.Modes = append(state.Modes, s.savedMode)
 	}
@@ -81,6 +88,9 @@ func (c *checker) resume() {
 		if x := s.Comparison; x != nil && !x.Wrong && s.Levels == nil && c.replaysLevels() {
 			s.Comparison = &comparison{}
 		}
+	}
+	if c.unrecorded = state.Unrecorded || state.Paths == nil; state.Paths != nil {
+		c.paths.Merge(state.Paths)
 	}
 	c.clockZero = c.cfg.CPUTime() - state.Spent
 	c.published = state.Spent

@@ -98,6 +98,16 @@ func (c *checker) parallel(ctx context.Context, n int, work func(ctx context.Con
 	return c.spent() - before, err
 }
 
+// parallelRecorded is like parallel for work that is recorded; see recording. faults is where the
+// work leaves the module's errors.
+func (c *checker) parallelRecorded(ctx context.Context, faults []error, work func(ctx context.Context, index int)) (took time.Duration, err error) {
+	_ = c.recording(ctx, func(ctx context.Context) error { // the caller has both errors
+		took, err = c.parallel(ctx, len(faults), work)
+		return cmp.Or(err, cmp.Or(faults...))
+	})
+	return took, err
+}
+
 // each calls work for every index below n on the workers.
 func (c *checker) each(n int, work func(index int)) {
 	var next atomic.Int64

@@ -93,6 +93,7 @@ func (c *checker) playBlock(ctx context.Context, s *modeState, r *run, index int
 	b := &playedBlock{}
 	cfg := c.simulateConfig(s, r)
 	cfg.Observe = b.observe
+	ctx, b.paths = c.branch(ctx)
 	b.block, b.err = proof.PlayBlock(ctx, c.game, cfg, index)
 	return b
 }
@@ -164,6 +165,9 @@ func (j modeJob) addBlock() {
 	c, s, sim, t := j.c, j.s, &j.s.Simulation, j.s.Simulation.Tally
 	if err := t.add(s.played[0]); err != nil {
 		sim.Fault = err.Error()
+	}
+	if c.paths != nil { // not earlier, because the number of workers decides which blocks are played in vain
+		c.paths.Merge(s.played[0].paths)
 	}
 	s.played = s.played[1:]
 	if t.Choices && s.exact == nil && c.m != nil && s.Comparison == nil {

@@ -224,7 +224,7 @@ func (j strategyJob) advanceCandidates(ctx context.Context) error {
 	active := j.active()
 	var results [turnBatches]*strategy.Result
 	var faults [turnBatches]error
-	took, err := j.c.parallel(ctx, turnBatches, func(ctx context.Context, i int) {
+	took, err := j.c.parallelRecorded(ctx, faults[:], func(ctx context.Context, i int) {
 		results[i], faults[i] = j.batch(x.Batches+uint64(i), active).Play(ctx, j.c.m)
 	})
 	if err != nil {

@@ -92,7 +92,7 @@ func (j strategyJob) openings(ctx context.Context, size uint64) (_ *strategy.Sam
 	stakeMinor := j.stake()
 	var parts [openingParts]*strategy.Sample
 	var faults [openingParts]error
-	_, err = c.parallel(ctx, openingParts, func(ctx context.Context, i int) {
+	_, err = c.parallelRecorded(ctx, faults[:], func(ctx context.Context, i int) {
 		seed := streamSeed(c.cfg.Seed, fmt.Sprintf("%s %x %d %d", domainOpenings, c.digest, b.Turns, i))
 		parts[i], faults[i] = strategy.Openings{Mode: j.s.mode.Name, StakeMinor: stakeMinor, Rounds: size/openingParts + 1, Seed: seed, Hidden: b.Hidden}.Play(ctx, c.m)
 	})

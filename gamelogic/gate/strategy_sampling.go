@@ -74,7 +74,7 @@ func (j strategyJob) estimates(ctx context.Context, tasks []task) (results []*st
 	faults := make([]error, len(tasks))
 	var failed atomic.Int64
 	failed.Store(int64(len(tasks)))
-	_, err = j.c.parallel(ctx, len(tasks), func(ctx context.Context, i int) {
+	_, err = j.c.parallelRecorded(ctx, faults, func(ctx context.Context, i int) {
 		if int64(i) > failed.Load() {
 			return
 		}

@@ -87,7 +87,11 @@ func (v *solver) solve(ctx context.Context, situations []*strategy.Situation, ma
 		starts = append(starts, s.Start)
 	}
 	cfg := proof.ExactConfig{Mode: v.s.mode.Name, StakeMinor: v.stakeMinor, MaxLeaves: max(maxLeaves, v.c.withinFuel(leastSolvedLeaves)), Workers: v.c.cfg.Workers}
-	exact, err := proof.SolveFrom(ctx, v.c.m, cfg, starts)
+	var exact proof.Solution
+	err := v.c.recording(ctx, func(ctx context.Context) (err error) {
+		exact, err = proof.SolveFrom(ctx, v.c.m, cfg, starts)
+		return err
+	})
 	if half := len(starts) / 2; errors.Is(err, proof.ErrTooLarge) && splits > 0 && half > 0 {
 		if err := v.solve(ctx, situations[:half], maxLeaves/2, splits-1); err != nil {
 			return err

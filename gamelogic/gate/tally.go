@@ -4,6 +4,7 @@ import (
 	"errors"
 	"math"
 
+	"github.com/edgereel/edgereel/gamelogic/internal/paths"
 	"github.com/edgereel/edgereel/gamelogic/proof"
 )
 
@@ -63,6 +64,7 @@ func (f *feature) add(x feature) {
 type playedBlock struct {
 	block *proof.Block
 	err   error
+	paths *paths.Sample // nil if steps are not recorded
 	counts
 	parts [16]sums
 }

@@ -79,6 +79,8 @@ func writeText(w io.Writer, r *Report) error {
 	p.printf("\n%s\n", r.Summary())
 	list := r.Failures()
 	switch open := r.Open(); {
+	case r.EngineFailed():
+		p.printf("\nThe module FAILS %d checks, but the game engine is at fault, and may have caused them all:\n", len(list))
 	case len(list) > 0:
 		p.printf("\nThe module FAILS %d checks:\n", len(list))
 	case len(open) > 0:

@@ -32,7 +32,7 @@ func Verdict(store *blobs.Store, draft *registry.Release, report *gate.Report) (
 	}
 	v := &registry.Verdict{Game: draft.Game, Version: draft.Version, Attempt: draft.Attempt, Passed: report.Verdict == gate.Pass, Report: digest}
 	if draft.Check != nil {
-		v.Unproved, v.Wrong = report.Verdict == gate.Unproved, slices.ContainsFunc(report.Failures(), showsWrong)
+		v.Unproved, v.Wrong = report.Verdict == gate.Unproved, !report.EngineFailed() && slices.ContainsFunc(report.Failures(), showsWrong)
 	}
 	return registry.Op{Person: draft.Pusher, Reason: reason(report), Verdict: v}, nil
 }
