@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"fmt"
+	"math/big"
 	"slices"
 	"strings"
 	"testing"
@@ -18,6 +19,7 @@ import (
 	"github.com/edgereel/edgereel/internal/testkit/pools"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node"
+	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/registry"
 )
 
@@ -142,4 +144,36 @@ func (c launchCluster) testJackpotTerms(t *testing.T) {
 	c.setBrand(t, pools.Set(euros, dollars))
 	expect(paying, false)
 	c.setBrand(t, pools.Set())
+}
+
+// The pool adds 2% to a round of up to 1.00, and nothing for the rest of a higher cost.
+func TestJackpot_NoRoundReturnsLessThanIsListed(t *testing.T) {
+	withPots(t, registryApart, func(c *potCluster) {
+		c.setPools("acme", certainGold())
+		p := c.newPlayer("acme", "us-east", tableGame)
+		for _, test := range []struct {
+			bets      *edgereelv1.Bets
+			costMinor int64
+			share     string
+		}{
+			{&edgereelv1.Bets{}, config.DefaultMaxStakeMinor, "0.000002000000"},
+			{&edgereelv1.Bets{MaxRoundCostMinor: 400}, 400, "0.005000000000"},
+			{&edgereelv1.Bets{LevelsMinor: []int64{100, 200}, MaxRoundCostMinor: 300}, 200, "0.010000000000"},
+			{&edgereelv1.Bets{LevelsMinor: []int64{100}}, 100, "0.020000000000"},
+		} {
+			test.bets.Currency = "EUR"
+			catalogue := &edgereelv1.Catalogue{Bets: []*edgereelv1.Bets{test.bets}, Games: []*edgereelv1.CatalogueGame{{Game: tableGame}}}
+			retried(c.T, c.brands(c.operator("acme")).SetBrand, &setBrand{Catalogue: catalogue, Reason: "test"})
+			c.until("the share "+test.share, func() (any, bool) {
+				game, modes := retried(c.T, p.plays().ListGames, &edgereelv1.ListGamesRequest{}).GetGames()[0], c.list("acme").GetModes()
+				if len(modes) == 0 || modes[0].GetHighestCostMinor() != test.costMinor {
+					return modes, false
+				}
+				own, _ := new(big.Rat).SetString(modes[0].GetGameRtp())
+				share, _ := new(big.Rat).SetString(test.share)
+				want, base := own.Add(own, share).FloatString(12), game.GetModes()[0]
+				return game, base.GetJackpotRtp() == test.share && game.GetJackpotRtp() == test.share && base.GetRtp() == want && game.GetRtp() == want
+			})
+		}
+	})
 }

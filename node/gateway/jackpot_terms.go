@@ -3,6 +3,7 @@ package gateway
 import (
 	"context"
 	"math/big"
+	"slices"
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
@@ -14,22 +15,48 @@ import (
 // rtpDecimals is the precision of the built-in games' RTPs.
 const rtpDecimals = 12
 
-// addJackpotShare adds a pool's share to the RTPs of a listed game. pool may be nil.
-func addJackpotShare(game *edgereelv1.Game, pool *wallet.JackpotPool) {
+// addJackpotShare adds a pool's share to the RTPs of a listed game. Each mode gets the share of its most
+// expensive round, so that no round returns less than is listed. pool may be nil.
+func (g *Gateway) addJackpotShare(game *edgereelv1.Game, profile *wallet.Operator, pool *wallet.JackpotPool) {
 	if pool == nil {
 		return
 	}
-	share := jackpot.Share(pool)
-	withShare := func(text string) string {
-		if rtp, ok := new(big.Rat).SetString(text); ok {
-			return rtp.Add(rtp, share).FloatString(rtpDecimals)
+	game.JackpotPool = pool.ID
+	for i, m := range game.GetModes() {
+		costMinor := g.cfg.Brands.HighestCostMinor(profile, game.GetId(), pool.Currency, wallet.Mode{Name: m.GetName(), CostX100: m.GetCostX100()})
+		share := jackpot.ShareAt(pool, costMinor)
+		m.JackpotRtp = share.FloatString(rtpDecimals)
+		if rtp, ok := new(big.Rat).SetString(m.GetRtp()); ok {
+			m.Rtp = rtp.Add(rtp, share).FloatString(rtpDecimals)
 		}
-		return text
+		if i == 0 {
+			game.Rtp, game.JackpotRtp = m.GetRtp(), m.GetJackpotRtp()
+		}
 	}
-	game.JackpotPool, game.JackpotRtp, game.Rtp = pool.ID, share.FloatString(rtpDecimals), withShare(game.GetRtp())
-	for _, m := range game.GetModes() {
-		m.Rtp = withShare(m.GetRtp())
+}
+
+// jackpotModes returns the modes that the pools' operators offer in them.
+func (g *Gateway) jackpotModes(jackpots []*edgereelv1.Jackpot) (modes []*edgereelv1.JackpotMode) {
+	games := g.cfg.Games()
+	for _, j := range jackpots {
+		profile, pool := g.cfg.Brands.Registered(j.GetOperator()), j.GetPool()
+		for _, game := range games {
+			if !slices.Contains(pool.GetGames(), game.ID) {
+				continue
+			}
+			if version := profile.PinnedVersion(game.ID); version != "" {
+				game = g.cfg.PinnedGame(game.ID, version)
+			}
+			for _, m := range game.Modes {
+				if costMinor := g.cfg.Brands.HighestCostMinor(profile, game.ID, pool.GetCurrency(), wallet.Mode{Name: m.Name, CostX100: m.CostX100}); costMinor > 0 {
+					modes = append(modes, &edgereelv1.JackpotMode{
+						Operator: j.GetOperator(), Pool: pool.GetId(), Game: game.ID, Mode: m.Name, GameRtp: m.RTP, HighestCostMinor: costMinor,
+					})
+				}
+			}
+		}
 	}
+	return modes
 }
 
 // withJackpotRules adds the terms of the pool, if any, that the caller plays for in a module's game.

@@ -27,7 +27,9 @@ func (b brandService) ListJackpots(ctx context.Context, req *edgereelv1.ListJack
 	case b.cfg.Pots == nil:
 		return nil, noJackpots()
 	}
-	return b.cfg.Pots.List(ctx, operator, req.GetWithShards()), nil
+	res := b.cfg.Pots.List(ctx, operator, req.GetWithShards())
+	res.Modes = b.jackpotModes(res.GetJackpots())
+	return res, nil
 }
 
 func (b brandService) AdjustJackpot(ctx context.Context, req *edgereelv1.AdjustJackpotRequest) (*edgereelv1.AdjustJackpotResponse, error) {

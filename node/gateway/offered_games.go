@@ -33,7 +33,7 @@ func (g *Gateway) offeredGames(ctx context.Context, games []*edgereelv1.Game) []
 		allowed := allowedModes(profile, game, own.GetCurrency())
 		game.Enabled = game.GetEnabled() && len(allowed) > 0
 		if caller.GetDemoCurrency() == "" {
-			addJackpotShare(game, profile.ActivePool(g.cfg.ClusterID, game.GetId(), own.GetCurrency()))
+			g.addJackpotShare(game, profile, profile.ActivePool(g.cfg.ClusterID, game.GetId(), own.GetCurrency()))
 		}
 		if caller.GetWallet() != "" {
 			game.Modes = slices.DeleteFunc(game.Modes, func(m *edgereelv1.Mode) bool {

@@ -1231,8 +1231,10 @@ type ListJackpotsResponse struct {
 	// The rounds that are waiting for a jackpot's decision.
 	WaitingClaims   uint32 `protobuf:"varint,8,opt,name=waiting_claims,json=waitingClaims,proto3" json:"waiting_claims,omitempty"`
 	OldestClaimAtMs int64  `protobuf:"varint,9,opt,name=oldest_claim_at_ms,json=oldestClaimAtMs,proto3" json:"oldest_claim_at_ms,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// The modes that the operators offer in their pools. Nodes up to v0.7.0 leave it empty.
+	Modes         []*JackpotMode `protobuf:"bytes,10,rep,name=modes,proto3" json:"modes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ListJackpotsResponse) Reset() {
@@ -1328,6 +1330,100 @@ func (x *ListJackpotsResponse) GetOldestClaimAtMs() int64 {
 	return 0
 }
 
+func (x *ListJackpotsResponse) GetModes() []*JackpotMode {
+	if x != nil {
+		return x.Modes
+	}
+	return nil
+}
+
+// JackpotMode is a bet mode whose rounds take part in a pool.
+type JackpotMode struct {
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Operator string                 `protobuf:"bytes,1,opt,name=operator,proto3" json:"operator,omitempty"`
+	Pool     string                 `protobuf:"bytes,2,opt,name=pool,proto3" json:"pool,omitempty"`
+	Game     string                 `protobuf:"bytes,3,opt,name=game,proto3" json:"game,omitempty"`
+	Mode     string                 `protobuf:"bytes,4,opt,name=mode,proto3" json:"mode,omitempty"`
+	// The mode's return without the pool, as a decimal fraction.
+	GameRtp string `protobuf:"bytes,5,opt,name=game_rtp,json=gameRtp,proto3" json:"game_rtp,omitempty"`
+	// The most that a round can cost. Compare it with the pool's max_cost_minor.
+	HighestCostMinor int64 `protobuf:"varint,6,opt,name=highest_cost_minor,json=highestCostMinor,proto3" json:"highest_cost_minor,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
+}
+
+func (x *JackpotMode) Reset() {
+	*x = JackpotMode{}
+	mi := &file_edgereel_v1_brand_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *JackpotMode) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*JackpotMode) ProtoMessage() {}
+
+func (x *JackpotMode) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_brand_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use JackpotMode.ProtoReflect.Descriptor instead.
+func (*JackpotMode) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_brand_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *JackpotMode) GetOperator() string {
+	if x != nil {
+		return x.Operator
+	}
+	return ""
+}
+
+func (x *JackpotMode) GetPool() string {
+	if x != nil {
+		return x.Pool
+	}
+	return ""
+}
+
+func (x *JackpotMode) GetGame() string {
+	if x != nil {
+		return x.Game
+	}
+	return ""
+}
+
+func (x *JackpotMode) GetMode() string {
+	if x != nil {
+		return x.Mode
+	}
+	return ""
+}
+
+func (x *JackpotMode) GetGameRtp() string {
+	if x != nil {
+		return x.GameRtp
+	}
+	return ""
+}
+
+func (x *JackpotMode) GetHighestCostMinor() int64 {
+	if x != nil {
+		return x.HighestCostMinor
+	}
+	return 0
+}
+
 type AdjustJackpotRequest struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
 	Adjustment *JackpotAdjustment     `protobuf:"bytes,1,opt,name=adjustment,proto3" json:"adjustment,omitempty"`
@@ -1340,7 +1436,7 @@ type AdjustJackpotRequest struct {
 
 func (x *AdjustJackpotRequest) Reset() {
 	*x = AdjustJackpotRequest{}
-	mi := &file_edgereel_v1_brand_proto_msgTypes[15]
+	mi := &file_edgereel_v1_brand_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1352,7 +1448,7 @@ func (x *AdjustJackpotRequest) String() string {
 func (*AdjustJackpotRequest) ProtoMessage() {}
 
 func (x *AdjustJackpotRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_brand_proto_msgTypes[15]
+	mi := &file_edgereel_v1_brand_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1365,7 +1461,7 @@ func (x *AdjustJackpotRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdjustJackpotRequest.ProtoReflect.Descriptor instead.
 func (*AdjustJackpotRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_brand_proto_rawDescGZIP(), []int{15}
+	return file_edgereel_v1_brand_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *AdjustJackpotRequest) GetAdjustment() *JackpotAdjustment {
@@ -1398,7 +1494,7 @@ type AdjustJackpotResponse struct {
 
 func (x *AdjustJackpotResponse) Reset() {
 	*x = AdjustJackpotResponse{}
-	mi := &file_edgereel_v1_brand_proto_msgTypes[16]
+	mi := &file_edgereel_v1_brand_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1410,7 +1506,7 @@ func (x *AdjustJackpotResponse) String() string {
 func (*AdjustJackpotResponse) ProtoMessage() {}
 
 func (x *AdjustJackpotResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_brand_proto_msgTypes[16]
+	mi := &file_edgereel_v1_brand_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1423,7 +1519,7 @@ func (x *AdjustJackpotResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdjustJackpotResponse.ProtoReflect.Descriptor instead.
 func (*AdjustJackpotResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_brand_proto_rawDescGZIP(), []int{16}
+	return file_edgereel_v1_brand_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *AdjustJackpotResponse) GetStatus() *JackpotAdjustmentStatus {
@@ -1552,7 +1648,7 @@ const file_edgereel_v1_brand_proto_rawDesc = "" +
 	"\x13ListJackpotsRequest\x12\x1a\n" +
 	"\boperator\x18\x01 \x01(\tR\boperator\x12\x1f\n" +
 	"\vwith_shards\x18\x02 \x01(\bR\n" +
-	"withShards\"\xa3\x03\n" +
+	"withShards\"\xd3\x03\n" +
 	"\x14ListJackpotsResponse\x120\n" +
 	"\bjackpots\x18\x01 \x03(\v2\x14.edgereel.v1.JackpotR\bjackpots\x127\n" +
 	"\baccounts\x18\x02 \x03(\v2\x1b.edgereel.v1.JackpotAccountR\baccounts\x12+\n" +
@@ -1562,7 +1658,16 @@ const file_edgereel_v1_brand_proto_rawDesc = "" +
 	"\trestoring\x18\x06 \x01(\bR\trestoring\x12#\n" +
 	"\runread_shards\x18\a \x03(\rR\funreadShards\x12%\n" +
 	"\x0ewaiting_claims\x18\b \x01(\rR\rwaitingClaims\x12+\n" +
-	"\x12oldest_claim_at_ms\x18\t \x01(\x03R\x0foldestClaimAtMs\"\x86\x01\n" +
+	"\x12oldest_claim_at_ms\x18\t \x01(\x03R\x0foldestClaimAtMs\x12.\n" +
+	"\x05modes\x18\n" +
+	" \x03(\v2\x18.edgereel.v1.JackpotModeR\x05modes\"\xae\x01\n" +
+	"\vJackpotMode\x12\x1a\n" +
+	"\boperator\x18\x01 \x01(\tR\boperator\x12\x12\n" +
+	"\x04pool\x18\x02 \x01(\tR\x04pool\x12\x12\n" +
+	"\x04game\x18\x03 \x01(\tR\x04game\x12\x12\n" +
+	"\x04mode\x18\x04 \x01(\tR\x04mode\x12\x19\n" +
+	"\bgame_rtp\x18\x05 \x01(\tR\agameRtp\x12,\n" +
+	"\x12highest_cost_minor\x18\x06 \x01(\x03R\x10highestCostMinor\"\x86\x01\n" +
 	"\x14AdjustJackpotRequest\x12>\n" +
 	"\n" +
 	"adjustment\x18\x01 \x01(\v2\x1e.edgereel.v1.JackpotAdjustmentR\n" +
@@ -1591,7 +1696,7 @@ func file_edgereel_v1_brand_proto_rawDescGZIP() []byte {
 	return file_edgereel_v1_brand_proto_rawDescData
 }
 
-var file_edgereel_v1_brand_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
+var file_edgereel_v1_brand_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
 var file_edgereel_v1_brand_proto_goTypes = []any{
 	(*Brand)(nil),                   // 0: edgereel.v1.Brand
 	(*BrandCurrency)(nil),           // 1: edgereel.v1.BrandCurrency
@@ -1608,57 +1713,59 @@ var file_edgereel_v1_brand_proto_goTypes = []any{
 	(*ListBrandsResponse)(nil),      // 12: edgereel.v1.ListBrandsResponse
 	(*ListJackpotsRequest)(nil),     // 13: edgereel.v1.ListJackpotsRequest
 	(*ListJackpotsResponse)(nil),    // 14: edgereel.v1.ListJackpotsResponse
-	(*AdjustJackpotRequest)(nil),    // 15: edgereel.v1.AdjustJackpotRequest
-	(*AdjustJackpotResponse)(nil),   // 16: edgereel.v1.AdjustJackpotResponse
-	(*JackpotPool)(nil),             // 17: edgereel.v1.JackpotPool
-	(*PresentationRules)(nil),       // 18: edgereel.v1.PresentationRules
-	(*JackpotPools)(nil),            // 19: edgereel.v1.JackpotPools
-	(*Position)(nil),                // 20: edgereel.v1.Position
-	(*Jackpot)(nil),                 // 21: edgereel.v1.Jackpot
-	(*JackpotAccount)(nil),          // 22: edgereel.v1.JackpotAccount
-	(*JackpotWin)(nil),              // 23: edgereel.v1.JackpotWin
-	(*JackpotAdjustmentStatus)(nil), // 24: edgereel.v1.JackpotAdjustmentStatus
-	(*JackpotAdjustment)(nil),       // 25: edgereel.v1.JackpotAdjustment
+	(*JackpotMode)(nil),             // 15: edgereel.v1.JackpotMode
+	(*AdjustJackpotRequest)(nil),    // 16: edgereel.v1.AdjustJackpotRequest
+	(*AdjustJackpotResponse)(nil),   // 17: edgereel.v1.AdjustJackpotResponse
+	(*JackpotPool)(nil),             // 18: edgereel.v1.JackpotPool
+	(*PresentationRules)(nil),       // 19: edgereel.v1.PresentationRules
+	(*JackpotPools)(nil),            // 20: edgereel.v1.JackpotPools
+	(*Position)(nil),                // 21: edgereel.v1.Position
+	(*Jackpot)(nil),                 // 22: edgereel.v1.Jackpot
+	(*JackpotAccount)(nil),          // 23: edgereel.v1.JackpotAccount
+	(*JackpotWin)(nil),              // 24: edgereel.v1.JackpotWin
+	(*JackpotAdjustmentStatus)(nil), // 25: edgereel.v1.JackpotAdjustmentStatus
+	(*JackpotAdjustment)(nil),       // 26: edgereel.v1.JackpotAdjustment
 }
 var file_edgereel_v1_brand_proto_depIdxs = []int32{
 	5,  // 0: edgereel.v1.Brand.profile:type_name -> edgereel.v1.JurisdictionProfile
 	2,  // 1: edgereel.v1.Brand.catalogue:type_name -> edgereel.v1.Catalogue
 	1,  // 2: edgereel.v1.Brand.currencies:type_name -> edgereel.v1.BrandCurrency
-	17, // 3: edgereel.v1.Brand.jackpots:type_name -> edgereel.v1.JackpotPool
+	18, // 3: edgereel.v1.Brand.jackpots:type_name -> edgereel.v1.JackpotPool
 	4,  // 4: edgereel.v1.Catalogue.bets:type_name -> edgereel.v1.Bets
 	3,  // 5: edgereel.v1.Catalogue.games:type_name -> edgereel.v1.CatalogueGame
 	4,  // 6: edgereel.v1.CatalogueGame.bets:type_name -> edgereel.v1.Bets
 	6,  // 7: edgereel.v1.JurisdictionProfile.round_cost_limits:type_name -> edgereel.v1.RoundCostLimit
-	18, // 8: edgereel.v1.JurisdictionProfile.presentation:type_name -> edgereel.v1.PresentationRules
+	19, // 8: edgereel.v1.JurisdictionProfile.presentation:type_name -> edgereel.v1.PresentationRules
 	5,  // 9: edgereel.v1.SetBrandRequest.profile:type_name -> edgereel.v1.JurisdictionProfile
 	2,  // 10: edgereel.v1.SetBrandRequest.catalogue:type_name -> edgereel.v1.Catalogue
 	1,  // 11: edgereel.v1.SetBrandRequest.currencies:type_name -> edgereel.v1.BrandCurrency
-	19, // 12: edgereel.v1.SetBrandRequest.jackpots:type_name -> edgereel.v1.JackpotPools
+	20, // 12: edgereel.v1.SetBrandRequest.jackpots:type_name -> edgereel.v1.JackpotPools
 	0,  // 13: edgereel.v1.SetBrandResponse.brand:type_name -> edgereel.v1.Brand
-	20, // 14: edgereel.v1.SetBrandResponse.positions:type_name -> edgereel.v1.Position
+	21, // 14: edgereel.v1.SetBrandResponse.positions:type_name -> edgereel.v1.Position
 	0,  // 15: edgereel.v1.GetBrandResponse.brand:type_name -> edgereel.v1.Brand
 	0,  // 16: edgereel.v1.ListBrandsResponse.brands:type_name -> edgereel.v1.Brand
-	21, // 17: edgereel.v1.ListJackpotsResponse.jackpots:type_name -> edgereel.v1.Jackpot
-	22, // 18: edgereel.v1.ListJackpotsResponse.accounts:type_name -> edgereel.v1.JackpotAccount
-	23, // 19: edgereel.v1.ListJackpotsResponse.wins:type_name -> edgereel.v1.JackpotWin
-	24, // 20: edgereel.v1.ListJackpotsResponse.adjustments:type_name -> edgereel.v1.JackpotAdjustmentStatus
-	25, // 21: edgereel.v1.AdjustJackpotRequest.adjustment:type_name -> edgereel.v1.JackpotAdjustment
-	24, // 22: edgereel.v1.AdjustJackpotResponse.status:type_name -> edgereel.v1.JackpotAdjustmentStatus
-	7,  // 23: edgereel.v1.BrandService.SetBrand:input_type -> edgereel.v1.SetBrandRequest
-	9,  // 24: edgereel.v1.BrandService.GetBrand:input_type -> edgereel.v1.GetBrandRequest
-	11, // 25: edgereel.v1.BrandService.ListBrands:input_type -> edgereel.v1.ListBrandsRequest
-	13, // 26: edgereel.v1.BrandService.ListJackpots:input_type -> edgereel.v1.ListJackpotsRequest
-	15, // 27: edgereel.v1.BrandService.AdjustJackpot:input_type -> edgereel.v1.AdjustJackpotRequest
-	8,  // 28: edgereel.v1.BrandService.SetBrand:output_type -> edgereel.v1.SetBrandResponse
-	10, // 29: edgereel.v1.BrandService.GetBrand:output_type -> edgereel.v1.GetBrandResponse
-	12, // 30: edgereel.v1.BrandService.ListBrands:output_type -> edgereel.v1.ListBrandsResponse
-	14, // 31: edgereel.v1.BrandService.ListJackpots:output_type -> edgereel.v1.ListJackpotsResponse
-	16, // 32: edgereel.v1.BrandService.AdjustJackpot:output_type -> edgereel.v1.AdjustJackpotResponse
-	28, // [28:33] is the sub-list for method output_type
-	23, // [23:28] is the sub-list for method input_type
-	23, // [23:23] is the sub-list for extension type_name
-	23, // [23:23] is the sub-list for extension extendee
-	0,  // [0:23] is the sub-list for field type_name
+	22, // 17: edgereel.v1.ListJackpotsResponse.jackpots:type_name -> edgereel.v1.Jackpot
+	23, // 18: edgereel.v1.ListJackpotsResponse.accounts:type_name -> edgereel.v1.JackpotAccount
+	24, // 19: edgereel.v1.ListJackpotsResponse.wins:type_name -> edgereel.v1.JackpotWin
+	25, // 20: edgereel.v1.ListJackpotsResponse.adjustments:type_name -> edgereel.v1.JackpotAdjustmentStatus
+	15, // 21: edgereel.v1.ListJackpotsResponse.modes:type_name -> edgereel.v1.JackpotMode
+	26, // 22: edgereel.v1.AdjustJackpotRequest.adjustment:type_name -> edgereel.v1.JackpotAdjustment
+	25, // 23: edgereel.v1.AdjustJackpotResponse.status:type_name -> edgereel.v1.JackpotAdjustmentStatus
+	7,  // 24: edgereel.v1.BrandService.SetBrand:input_type -> edgereel.v1.SetBrandRequest
+	9,  // 25: edgereel.v1.BrandService.GetBrand:input_type -> edgereel.v1.GetBrandRequest
+	11, // 26: edgereel.v1.BrandService.ListBrands:input_type -> edgereel.v1.ListBrandsRequest
+	13, // 27: edgereel.v1.BrandService.ListJackpots:input_type -> edgereel.v1.ListJackpotsRequest
+	16, // 28: edgereel.v1.BrandService.AdjustJackpot:input_type -> edgereel.v1.AdjustJackpotRequest
+	8,  // 29: edgereel.v1.BrandService.SetBrand:output_type -> edgereel.v1.SetBrandResponse
+	10, // 30: edgereel.v1.BrandService.GetBrand:output_type -> edgereel.v1.GetBrandResponse
+	12, // 31: edgereel.v1.BrandService.ListBrands:output_type -> edgereel.v1.ListBrandsResponse
+	14, // 32: edgereel.v1.BrandService.ListJackpots:output_type -> edgereel.v1.ListJackpotsResponse
+	17, // 33: edgereel.v1.BrandService.AdjustJackpot:output_type -> edgereel.v1.AdjustJackpotResponse
+	29, // [29:34] is the sub-list for method output_type
+	24, // [24:29] is the sub-list for method input_type
+	24, // [24:24] is the sub-list for extension type_name
+	24, // [24:24] is the sub-list for extension extendee
+	0,  // [0:24] is the sub-list for field type_name
 }
 
 func init() { file_edgereel_v1_brand_proto_init() }
@@ -1676,7 +1783,7 @@ func file_edgereel_v1_brand_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edgereel_v1_brand_proto_rawDesc), len(file_edgereel_v1_brand_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   17,
+			NumMessages:   18,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

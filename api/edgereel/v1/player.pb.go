@@ -428,9 +428,13 @@ type Mode struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	// Cost of a round in hundredths of the stake.
-	CostX100      uint32 `protobuf:"varint,2,opt,name=cost_x100,json=costX100,proto3" json:"cost_x100,omitempty"`
-	Rtp           string `protobuf:"bytes,3,opt,name=rtp,proto3" json:"rtp,omitempty"`
-	MaxWinX       uint64 `protobuf:"varint,4,opt,name=max_win_x,json=maxWinX,proto3" json:"max_win_x,omitempty"`
+	CostX100 uint32 `protobuf:"varint,2,opt,name=cost_x100,json=costX100,proto3" json:"cost_x100,omitempty"`
+	// It includes jackpot_rtp.
+	Rtp     string `protobuf:"bytes,3,opt,name=rtp,proto3" json:"rtp,omitempty"`
+	MaxWinX uint64 `protobuf:"varint,4,opt,name=max_win_x,json=maxWinX,proto3" json:"max_win_x,omitempty"`
+	// What the game's active pool adds to the most expensive round that the operator offers in this mode.
+	// A cheaper round gets at least as much, and all of the pool's rtp if it costs at most max_cost_minor.
+	JackpotRtp    string `protobuf:"bytes,5,opt,name=jackpot_rtp,json=jackpotRtp,proto3" json:"jackpot_rtp,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -491,6 +495,13 @@ func (x *Mode) GetMaxWinX() uint64 {
 		return x.MaxWinX
 	}
 	return 0
+}
+
+func (x *Mode) GetJackpotRtp() string {
+	if x != nil {
+		return x.JackpotRtp
+	}
+	return ""
 }
 
 type OpenSessionRequest struct {
@@ -1292,12 +1303,14 @@ const file_edgereel_v1_player_proto_rawDesc = "" +
 	"\x06Action\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\rR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x18\n" +
-	"\achoices\x18\x03 \x01(\rR\achoices\"e\n" +
+	"\achoices\x18\x03 \x01(\rR\achoices\"\x86\x01\n" +
 	"\x04Mode\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1b\n" +
 	"\tcost_x100\x18\x02 \x01(\rR\bcostX100\x12\x10\n" +
 	"\x03rtp\x18\x03 \x01(\tR\x03rtp\x12\x1a\n" +
-	"\tmax_win_x\x18\x04 \x01(\x04R\amaxWinX\"\x93\x01\n" +
+	"\tmax_win_x\x18\x04 \x01(\x04R\amaxWinX\x12\x1f\n" +
+	"\vjackpot_rtp\x18\x05 \x01(\tR\n" +
+	"jackpotRtp\"\x93\x01\n" +
 	"\x12OpenSessionRequest\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x12\n" +
 	"\x04game\x18\x02 \x01(\tR\x04game\x12\x10\n" +

@@ -52,9 +52,11 @@ interface Priced {
 }
 
 /** Returns a mode's RTP at a cost. The jackpot adds nothing for the part above its pool's limit. */
-function rtpAt(costMinor: bigint, rtp: string, game: Game, jackpot: Jackpot | undefined): number {
-  const counted = jackpot ? Math.min(1, Number(jackpot.maxCostMinor) / Number(costMinor)) : 1;
-  return Number(rtp) - Number(game.jackpotRtp) * (1 - counted);
+function rtpAt(costMinor: bigint, mode: Game["modes"][number], game: Game, jackpot: Jackpot | undefined): number {
+  if (!jackpot || !game.jackpotRtp) return Number(mode.rtp);
+  const listedShare = Number(mode.jackpotRtp || game.jackpotRtp); // nodes up to v0.7.0 list one share for all modes
+  const counted = Math.min(1, Number(jackpot.maxCostMinor) / Number(costMinor));
+  return Number(mode.rtp) - listedShare + Number(jackpot.rtp) * counted;
 }
 
 type Described = Loaded & Priced & { jackpot: Jackpot | undefined };
@@ -87,15 +89,15 @@ export function RulesText({ game, jackpot, rules, roles, absence, stakeMinor, mo
       ))}
       <Paylines lines={rules?.lines ?? []} />
       <h3>{t("modes")}</h3>
-      {game.modes.map(({ name: mode, rtp, maxWinX }) => (
-        <p key={mode}>
+      {game.modes.map((mode) => (
+        <p key={mode.name}>
           <bdi lang={rules?.language}>
-            <b>{modeLabel(rules, mode).label}.</b> {modeLabel(rules, mode).description}
+            <b>{modeLabel(rules, mode.name).label}.</b> {modeLabel(rules, mode.name).description}
           </bdi>{" "}
           {t("modeFigures", {
-            cost: money(exactCostOf(game, { mode, stakeMinor })),
-            rtp: percent.format(rtpAt(costOf(game, { mode, stakeMinor }), rtp, game, jackpot)),
-            top: maxWinX.toLocaleString(language),
+            cost: money(exactCostOf(game, { mode: mode.name, stakeMinor })),
+            rtp: percent.format(rtpAt(costOf(game, { mode: mode.name, stakeMinor }), mode, game, jackpot)),
+            top: mode.maxWinX.toLocaleString(language),
           })}
         </p>
       ))}

@@ -25,8 +25,8 @@ type rollFlags struct {
 }
 
 // roll prepares a rolling upgrade of all members, including edges. restart and check are
-// shell commands for one node, and may be empty.
-func (f rollFlags) roll(ctx context.Context, std *streams, to, restart, check string) (*roll.Roll, func(), error) {
+// shell commands for one node, and may be empty. The caller closes the client.
+func (f rollFlags) roll(ctx context.Context, std *streams, to, restart, check string) (*roll.Roll, *admin.Client, error) {
 	h, err := f.connect(ctx, admin.Options{Scope: admin.AllNodes, Progress: std.err})
 	if err != nil {
 		return nil, nil, err
@@ -58,7 +58,7 @@ func (f rollFlags) roll(ctx context.Context, std *streams, to, restart, check st
 	if r.Restart = shell(restart); check != "" {
 		r.Check = shell(check)
 	}
-	return r, h.Close, nil
+	return r, h, nil
 }
 
 // clusterUpgrade is `edgereel cluster upgrade`.
@@ -78,6 +78,8 @@ type upgradeReport struct {
 	Nodes   []string `json:"nodes"` // the nodes that were restarted, in order; with --dry-run, those that would be
 	// StoppedNodes lists the edges that were not running, so that their release is unknown.
 	StoppedNodes []string `json:"stopped_nodes,omitempty"`
+	// LoweredPools lists the jackpots that count less of a round's cost after the switch that --cap-rule asks for.
+	LoweredPools []loweredPool `json:"lowered_pools,omitempty"`
 }
 
 // checkedNodes names the nodes whose release is known.
@@ -115,11 +117,11 @@ func (c *clusterUpgrade) Run(ctx context.Context, std *streams, parsed *kong.Con
 	if c.Restart == "" && !c.DryRun {
 		return usage("pass --restart COMMAND or --dry-run")
 	}
-	r, done, err := c.roll(ctx, std, c.To, c.Restart, c.Check)
+	r, cluster, err := c.roll(ctx, std, c.To, c.Restart, c.Check)
 	if err != nil {
 		return err
 	}
-	defer done()
+	defer cluster.Close()
 	r.Pause, r.WaitWhileGaining = c.Pause, !timeoutGiven(parsed)
 	run := r.Run
 	if c.DryRun {
@@ -137,7 +139,7 @@ func (c *clusterUpgrade) Run(ctx context.Context, std *streams, parsed *kong.Con
 		if len(nodes) == 0 {
 			fmt.Fprintln(std.err, c.nothingRestarted(r))
 		}
-		err = printJSON(std.out, upgradeReport{1, c.To, notNil(nodes), r.Stopped()})
+		err = printJSON(std.out, upgradeReport{1, c.To, notNil(nodes), r.Stopped(), nil})
 	case len(nodes) == 0:
 		_, err = fmt.Fprintln(std.out, c.nothingRestarted(r))
 	case c.DryRun:
@@ -159,7 +161,7 @@ func (c *clusterUpgrade) nothingRestarted(r *roll.Roll) string {
 // clusterActivate is `edgereel cluster activate`.
 type clusterActivate struct {
 	rollFlags
-	DryRun        bool    `help:"Only check that all nodes are healthy and run the same release."`
+	DryRun        bool    `help:"Only check that all nodes are healthy and run the same release, and show what --cap-rule would change."`
 	DrawAlgorithm *uint32 `help:"Also switch new seeds to this draw algorithm, which must be 2." placeholder:"N"`
 	CapRule       *uint32 `help:"Also switch capped jackpot tiers to this rule, which must be 2 or 3." placeholder:"N"`
 }
@@ -177,12 +179,14 @@ your auditors and players have verifiers of v0.5.0 or newer. This cannot be undo
 An upgraded cluster keeps its rule for capped jackpot tiers. Under rules 1 and 2, a full
 pot can take thousands of rounds to drop, and rule 1 also delays losing spins. Pass
 --cap-rule 3 once all verifiers are of v0.7.0 or newer; those of v0.6.0 know rule 2. The
-pots keep their funds and mean odds. A cluster never returns to an earlier rule.
+pots keep their funds and mean odds, but expensive rounds can return less. The command
+names each such pool and mode, so run it with --dry-run first. A cluster never returns to
+an earlier rule.
 
 Exit codes: 0 active, 1 rejected or timed out (run it again), 2 usage.
 
 Examples:
-  edgereel cluster activate --dry-run
+  edgereel cluster activate --cap-rule 3 --dry-run
   edgereel cluster activate
   edgereel cluster activate --draw-algorithm 2 --cap-rule 3`
 }
@@ -198,15 +202,29 @@ func (c *clusterActivate) Run(ctx context.Context, std *streams) error {
 			return usage("--cap-rule must be 2 or 3; omit it to keep the cluster's rule")
 		}
 	}
-	r, done, err := c.roll(ctx, std, "", "", "")
+	r, cluster, err := c.roll(ctx, std, "", "", "")
 	if err != nil {
 		return err
 	}
-	defer done()
+	defer cluster.Close()
 	if c.DrawAlgorithm != nil || c.CapRule != nil {
 		if err := r.CanSwitch(ctx, capRule); err != nil {
 			return err
 		}
+	}
+	var lowered []loweredPool
+	if c.CapRule != nil {
+		if lowered, err = readLoweredPools(ctx, cluster, capRule); err != nil {
+			return err
+		}
+	}
+	// This comes first, because a run that is repeated after a timeout finds the pools switched.
+	notice := std.out
+	if c.JSON {
+		notice = std.err
+	}
+	for _, pool := range lowered {
+		fmt.Fprint(notice, pool.describe(capRule))
 	}
 	activate := r.Activate
 	if c.DryRun {
@@ -223,7 +241,7 @@ func (c *clusterActivate) Run(ctx context.Context, std *streams) error {
 		return err
 	}
 	if c.JSON {
-		return printJSON(std.out, upgradeReport{1, release, []string{}, r.Stopped()})
+		return printJSON(std.out, upgradeReport{1, release, []string{}, r.Stopped(), lowered})
 	}
 	result := "The cluster follows the rules of %s.\n"
 	if c.DrawAlgorithm != nil {

@@ -125,7 +125,7 @@ func outputs() map[string]any {
 			Invitations: []*edgereelv1.Invitation{{Node: "eu-west-2", Role: "voter", ExpiresAtMs: 1_797_765_236_000}},
 			Events:      []*edgereelv1.TrustEvent{{TrustSeq: 2, AtMs: 1_797_765_236_000, By: "acme", Person: "Ann", Action: "key active", About: "seeds 0123456789ab"}},
 		}),
-		"cluster-upgrade":  &upgradeReport{1, "1.1.0", []string{"us-east-1", "eu-west-1"}, nil},
+		"cluster-upgrade":  &upgradeReport{1, "1.1.0", []string{"us-east-1", "eu-west-1"}, nil, []loweredPool{{Operator: "acme", Pool: "gold", Currency: "EUR", Exponent: 2, MaxCostBeforeMinor: 49975, MaxCostMinor: 24988, Modes: []loweredMode{{Game: "comet-spins", Mode: "buy", HighestCostMinor: 37500, RTPBefore: "0.993000", RTP: "0.983658"}}}}},
 		"node-reload":      &reloadReport{1, true, []config.Change{{Key: "limits.burst", From: "2000", To: "500", Live: true}}},
 		"cluster-seed-key": &seedKeyReport{1, []string{"/prod/keys/seeds.json"}, "0123456789ab", 1_805_512_436_000},
 		"cluster-token":    &tokenReport{Schema: 1, Holder: "ann", Roles: []string{"auditor"}, ExpiresAtMS: 1_797_765_236_000, Token: "eyJhbGciOiJFZERTQSJ9.e30.c2ln"},

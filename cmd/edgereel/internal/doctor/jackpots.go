@@ -3,11 +3,13 @@ package doctor
 import (
 	"context"
 	"fmt"
+	"strings"
 	"time"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/admin"
+	"github.com/edgereel/edgereel/internal/casino/gamerules"
 	"github.com/edgereel/edgereel/internal/casino/jackpot"
 	"github.com/edgereel/edgereel/internal/casino/moneytext"
 )
@@ -62,6 +64,7 @@ func (c *cluster) pools(found *edgereelv1.ListJackpotsResponse) {
 			c.warn(check, "it is paused, so its games are played without it", "to resume it, remove `paused` from the operator's catalogue")
 		case jackpot.StatusActive:
 			c.capRule(check, j)
+			c.costLimit(check, j, jackpot.OfferedIn(found, j))
 		}
 	}
 	for _, a := range found.GetAccounts() {
@@ -75,7 +78,7 @@ func (c *cluster) pools(found *edgereelv1.ListJackpotsResponse) {
 
 // capRule recommends a later rule for a pool that suffers from its own.
 func (c *cluster) capRule(check string, j *edgereelv1.Jackpot) {
-	const advice = "once all verifiers are of v0.7.0 or newer, run `edgereel cluster activate --cap-rule 3`"
+	const advice = "once all verifiers are of v0.7.0 or newer, run `edgereel cluster activate --cap-rule 3`, first with `--dry-run`"
 	capped := 0
 	for _, t := range j.GetPool().GetTiers() {
 		if t.GetCapMinor() != 0 {
@@ -88,5 +91,22 @@ func (c *cluster) capRule(check string, j *edgereelv1.Jackpot) {
 			advice+"; with verifiers of v0.6.0, `--cap-rule 2` ends the waiting")
 	case j.GetCapRule() == 2 && capped > 1:
 		c.warn(check, "it has cap rule 2 and several capped tiers, so a full pot can take thousands of rounds to drop", advice)
+	}
+}
+
+// costLimit reports the modes that return less under cap rule 3 than their pool's odds alone would give.
+func (c *cluster) costLimit(check string, j *edgereelv1.Jackpot, offered jackpot.Offered) {
+	if !offered.HasHalvedLimit() {
+		return
+	}
+	money := func(minor int64) string { return moneytext.Of(minor, offered.Currency) }
+	var modes []string
+	for _, m := range offered.ModesAbove(j.GetMaxCostMinor()) {
+		modes = append(modes, fmt.Sprintf("mode %s of %s returns only %s at %s",
+			m.GetMode(), m.GetGame(), gamerules.Percent(jackpot.LowestRTP(&offered.Pool, m)), money(m.GetHighestCostMinor())))
+	}
+	if len(modes) > 0 {
+		c.warn(check, fmt.Sprintf("under cap rule 3 it counts only the first %s of a round's cost, so %s", money(j.GetMaxCostMinor()), strings.Join(modes, ", and ")),
+			fmt.Sprintf("correct any RTP that the casino publishes itself, or set max_round_cost_minor to %d or less in its catalogue", j.GetMaxCostMinor()))
 	}
 }

@@ -9,6 +9,7 @@ import (
 	dto "github.com/prometheus/client_model/go"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/internal/casino/jackpot"
 )
 
 func TestJackpots(t *testing.T) {
@@ -48,6 +49,27 @@ func TestJackpots_RecommendsCapRule3IfAFullPotIsSlow(t *testing.T) {
 		c.pools(&edgereelv1.ListJackpotsResponse{Jackpots: []*edgereelv1.Jackpot{{Status: "active", CapRule: test.rule, Pool: &edgereelv1.JackpotPool{Tiers: test.tiers}}}})
 		if strings.Contains(fmt.Sprint(c.found), "--cap-rule 3") != test.want {
 			t.Errorf("%+v: got %v", test, c.found)
+		}
+	}
+}
+
+func TestJackpots_NamesTheModesThatCapRule3Limits(t *testing.T) {
+	pool := jackpot.Pool{ID: "gold", Currency: "EUR", CapRule: 3, Tiers: []jackpot.Tier{
+		{Name: "mini", RatePPM: 5000, SeedMinor: 1000, CapMinor: 1500}, {Name: "grand", RatePPM: 2500, SeedMinor: 50_000, CapMinor: 550_000},
+	}}
+	j := jackpot.Describe(&pool)
+	j.Exponent = 2
+	for costMinor, want := range map[int64]string{
+		24_988: "",
+		49_976: "first 249.88 EUR of a round's cost, so mode buy of comet returns only 97.4% at 499.76 EUR",
+	} {
+		c := &cluster{}
+		c.pools(&edgereelv1.ListJackpotsResponse{Jackpots: []*edgereelv1.Jackpot{j}, Modes: []*edgereelv1.JackpotMode{
+			{Pool: "gold", Game: "comet", Mode: "buy", GameRtp: "0.96", HighestCostMinor: costMinor},
+			{Operator: "rival", Pool: "gold", Game: "comet", Mode: "buy", GameRtp: "0.96", HighestCostMinor: 1e6},
+		}})
+		if len(c.found) != min(len(want), 1) || !strings.Contains(fmt.Sprint(c.found), want) {
+			t.Errorf("got %v, want %q", c.found, want)
 		}
 	}
 }

@@ -167,6 +167,7 @@ export interface Mode {
   readonly costX100: number;
   readonly rtp: string;
   readonly maxWinX: bigint;
+  readonly jackpotRtp: string;
 }
 
 export interface Action {
@@ -581,6 +582,7 @@ export const fields: Record<string, Record<string, string>> = {
     costX100: "number",
     rtp: "string",
     maxWinX: "bigint",
+    jackpotRtp: "string",
   },
   Action: {
     id: "number",
