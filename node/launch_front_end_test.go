@@ -106,4 +106,23 @@ func (c launchCluster) testFrontEnds(t *testing.T) {
 			c.getPage(t, node, url, http.StatusNotFound)
 		}
 	}
+	c.expectAnySiteCanFrame(t, own, reference)
+}
+
+// expectAnySiteCanFrame opens one brand's games to every site, and closes them again.
+func (c launchCluster) expectAnySiteCanFrame(t *testing.T, urls ...string) {
+	for _, origin := range []string{"*", "https://casino.example"} {
+		c.setBrand(t, &edgereelv1.SetBrandRequest{FrameOrigins: []string{origin}})
+		for _, url := range urls {
+			if _, policy := c.getPage(t, 0, url, http.StatusOK); strings.Contains(policy, "frame-ancestors") == (origin == "*") || !strings.Contains(policy, "; connect-src 'self' ") {
+				t.Errorf("with the origin %s, %s has the policy %q", origin, url, policy)
+			}
+			if _, policy := c.getPage(t, 0, strings.Replace(url, "/acme/", "/rival/", 1), http.StatusOK); !strings.Contains(policy, "frame-ancestors '") {
+				t.Errorf("another brand has the policy %q", policy)
+			}
+		}
+		if _, policy := c.getPage(t, 0, c.configs[0].Self().Browser+"/console", http.StatusOK); !strings.Contains(policy, "frame-ancestors 'none'") {
+			t.Errorf("the console has the policy %q", policy)
+		}
+	}
 }

@@ -6,6 +6,9 @@ import (
 	"github.com/klauspost/compress/gzhttp"
 )
 
+// AnyOrigin is the frame origin that lets every site and app frame an operator's games.
+const AnyOrigin = "*"
+
 // GamesHandler serves the play page at /play/OPERATOR/ on the origin for games. It never
 // serves the console. frameOrigins returns the origins that may frame an operator's games.
 func GamesHandler(m RegionMap, frameOrigins func(operator string) []string) http.Handler {

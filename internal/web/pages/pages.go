@@ -88,7 +88,11 @@ func (m RegionMap) originRules(frameOrigins []string) string {
 		}
 	}
 	slices.Sort(origins)
-	return "frame-ancestors " + cmp.Or(strings.Join(frameOrigins, " "), "'none'") + "; connect-src " + strings.Join(slices.Compact(origins), " ")
+	connections := "connect-src " + strings.Join(slices.Compact(origins), " ")
+	if slices.Contains(frameOrigins, AnyOrigin) {
+		return connections // in frame-ancestors, * would not match an app's scheme, such as capacitor:
+	}
+	return "frame-ancestors " + cmp.Or(strings.Join(frameOrigins, " "), "'none'") + "; " + connections
 }
 
 func file(name, policy string) http.Handler { return embedded(name).withPolicy(policy) }

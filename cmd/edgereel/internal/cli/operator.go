@@ -43,7 +43,7 @@ type brandFlags struct {
 	Jurisdiction   *string        `help:"Jurisdiction to record in the ledger." placeholder:"CODE"`
 	MinCycleMS     *int64         `name:"min-cycle-ms" help:"Minimum time between two rounds of a wallet." placeholder:"MS"`
 	SecondApprover string         `help:"Whether withdrawals and reversals need a second approver: true or false." enum:",true,false" default:"" placeholder:"BOOL"`
-	FrameOrigin    []string       `help:"All the origins that may frame the games, or none." placeholder:"URL"`
+	FrameOrigin    []string       `help:"All the origins that may frame the games, '*' for every site and app, or none." placeholder:"URL"`
 	TimeZone       *string        `help:"IANA time zone of reports and loss limits." placeholder:"ZONE"`
 	AbandonedAfter *time.Duration `help:"Play out a round that is untouched for this long (0: never)." placeholder:"DURATION"`
 	RealityCheck   *time.Duration `help:"Time between reality checks (0: as the profile requires)." placeholder:"DURATION"`

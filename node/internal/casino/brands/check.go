@@ -1,6 +1,7 @@
 package brands
 
 import (
+	"errors"
 	"fmt"
 	"regexp"
 	"slices"
@@ -9,6 +10,7 @@ import (
 	_ "time/tzdata" // for hosts without a time zone database
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/internal/web/pages"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -33,13 +35,19 @@ func parseOrigins(list []string) (origins []string, err error) {
 	if slices.Equal(list, []string{none}) {
 		return nil, nil
 	}
+	if slices.Contains(list, pages.AnyOrigin) {
+		if len(list) > 1 {
+			return nil, errors.New("the frame origin * already allows every site and app: pass it alone, or leave it out")
+		}
+		return []string{pages.AnyOrigin}, nil
+	}
 	if len(list) > maxFrameOrigins {
-		return nil, fmt.Errorf("there are %d frame origins; the limit is %d", len(list), maxFrameOrigins)
+		return nil, fmt.Errorf("there are %d frame origins; the limit is %d, but * allows every site and app", len(list), maxFrameOrigins)
 	}
 	for _, text := range list {
 		origin := strings.ToLower(strings.TrimSuffix(strings.TrimSpace(text), "/"))
 		if len(origin) > maxOriginBytes || !originPattern.MatchString(origin) {
-			return nil, fmt.Errorf("%.64q is not an origin: write https://casino.example or https://*.casino.example, without a path, in at most %d ASCII characters", text, maxOriginBytes)
+			return nil, fmt.Errorf("%.64q is not an origin: write https://casino.example or https://*.casino.example, without a path, in at most %d ASCII characters, or * for every site and app", text, maxOriginBytes)
 		}
 		origins = append(origins, origin)
 	}
