@@ -2,9 +2,7 @@ package gamelogic_test
 
 import (
 	"fmt"
-	"os"
 	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -26,22 +24,15 @@ func TestARM64_SameSteps(t *testing.T) {
 	goKit := []string{"../sdk/go/example/example.wasm"} // takes the longest to compile
 	inputs.Files(t, slices.Concat(kits, goKit)...)
 	dir := t.TempDir()
-	save := func(name string, wasm []byte) string {
-		path := filepath.Join(dir, name+".wasm")
-		if err := os.WriteFile(path, wasm, 0o600); err != nil {
-			t.Fatal(err)
-		}
-		return path
-	}
 	var reference, generated, pairs []string
 	for _, g := range games.All() {
-		reference = append(reference, save(g.ID, g.Wasm))
+		reference = append(reference, saveModule(t, dir, g.ID, g.Wasm))
 	}
 	for seed := range tier.Size(16, 400) {
-		generated = append(generated, save(fmt.Sprint("seed-", seed), crowdedGame(t, uint64(seed), 6+seed*5%31, seed%3, seed%4 == 3)))
+		generated = append(generated, saveModule(t, dir, fmt.Sprint("seed-", seed), crowdedGame(t, uint64(seed), 6+seed*5%31, seed%3, seed%4 == 3)))
 	}
 	for i, wasm := range pairGames(t) {
-		pairs = append(pairs, save(fmt.Sprint("pairs-", i), wasm))
+		pairs = append(pairs, saveModule(t, dir, fmt.Sprint("pairs-", i), wasm))
 	}
 	for _, group := range []struct {
 		name    string
@@ -93,15 +84,4 @@ func stepsOf(t *testing.T, program string, args []string) []string {
 		t.Fatalf("%s: %v", program, err)
 	}
 	return slices.Collect(strings.Lines(string(out)))
-}
-
-// The self-test notices the real faults. If this test fails after an upgrade of wazero, check
-// which of them still need to be avoided.
-func TestARM64_SelfTestFindsMiscompilation(t *testing.T) {
-	tier.CI(t)
-	faulty := binaries.ARM64(t, playSteps, "-X", "github.com/edgereel/edgereel/gamelogic.architecture=amd64")
-	out, err := exec.CommandContext(t.Context(), faulty).CombinedOutput()
-	if err == nil || !strings.Contains(string(out), "fails the self-test") || !strings.Contains(string(out), "the outcomes have the digest") {
-		t.Errorf("got %v: %s", err, out)
-	}
 }

@@ -67,7 +67,7 @@ func newCrowded(t testing.TB, seed uint64, live int, floats bool) *crowded {
 func crowdedGame(t testing.TB, seed uint64, live, depth int, floats bool) []byte {
 	t.Helper()
 	c := newCrowded(t, seed, live, floats)
-	return c.game(t, cat(c.statements(depth), c.knownFaults()))
+	return c.game(t, c.statements(depth))
 }
 
 // pairGames returns games that give the result of every instruction to each operand of every
@@ -163,37 +163,38 @@ func (c *crowded) branch(condition []byte) []byte {
 	return cat(condition, []byte{0x04, 0x40}, c.keep('i', i32c(1)), []byte{0x0b})
 }
 
-// knownFaults returns the statements that wazero has got wrong, besides remainders.
-func (c *crowded) knownFaults() []byte {
-	const popcnt, load8S, and, lessSigned, greaterUnsigned = 0x69, 0x2c, 0x71, 0x48, 0x4b
-	masked := cat(c.get('i'), c.get('i'), []byte{and})
-	return cat(c.keep('i', cat(c.access(nil, load8S), []byte{popcnt})),
-		c.branch(cat(i32c(0), masked, []byte{lessSigned})), c.branch(cat(masked, i32c(0), []byte{greaterUnsigned})))
-}
-
 // local returns the index of a type's i-th local. Local 0 is the function's parameter.
 func (c *crowded) local(kind byte, i int) []byte {
 	return leb(uint64(1 + strings.IndexByte(c.types, kind)*c.live + i))
 }
 
-func (c *crowded) get(kind byte) []byte { return cat([]byte{0x20}, c.local(kind, c.IntN(c.live))) }
+func (c *crowded) at(kind byte, i int) []byte { return cat([]byte{0x20}, c.local(kind, i)) }
+
+func (c *crowded) set(kind byte, i int) []byte { return cat([]byte{0x21}, c.local(kind, i)) }
+
+func (c *crowded) get(kind byte) []byte { return c.at(kind, c.IntN(c.live)) }
+
+// draw returns an expression with a random value.
+func (c *crowded) draw(kind byte) []byte {
+	convert := map[byte][]byte{'l': cat([]byte{0xad, 0x42}, sleb(-0x61c8864680b583eb), []byte{0x7e}), 'f': {0xb2}, 'd': {0xb7}}
+	return cat(i32c(-1), call(0), convert[kind])
+}
 
 // fill sets every local from a draw, and copies some to the memory that the game reads.
 func (c *crowded) fill() (code []byte) {
-	convert := map[byte][]byte{'l': cat([]byte{0xad, 0x42}, sleb(-0x61c8864680b583eb), []byte{0x7e}), 'f': {0xb2}, 'd': {0xb7}}
 	for _, kind := range []byte(c.types) {
 		for i := range c.live {
-			code = cat(code, i32c(-1), call(0), convert[kind], []byte{0x21}, c.local(kind, i))
+			code = cat(code, c.draw(kind), c.set(kind, i))
 		}
 	}
 	for i := range 3 {
-		code = cat(code, i32c(int32(16384+8*i)), []byte{0x20}, c.local('l', i), []byte{0x37, 0, 0})
+		code = cat(code, i32c(int32(16384+8*i)), c.at('l', i), []byte{0x37, 0, 0})
 	}
 	return code
 }
 
 // statements applies every instruction once, and every division and remainder three times. Some
-// statements are conditional, and the whole list runs twice.
+// statements are conditional or follow a call, and the whole list runs twice.
 func (c *crowded) statements(depth int) (code []byte) {
 	var list []numeric
 	for _, op := range c.ops {
@@ -209,11 +210,22 @@ func (c *crowded) statements(depth int) (code []byte) {
 			statement = cat(c.value('i', depth), []byte{0x04, 0x40}, statement, []byte{0x0b})
 		case 1, 2:
 			statement = cat(statement, c.store())
+		case 3, 4:
+			statement = c.aroundCall(statement)
 		}
 		code = append(code, statement...)
 	}
 	// The parameter starts as 32, the length of the input.
 	return cat([]byte{0x03, 0x40}, code, []byte{0x20, 0}, i32c(16), []byte{0x6b, 0x22, 0, 0x0d, 0, 0x0b})
+}
+
+// aroundCall puts a statement behind a call on one side of a branch, and changes a local on the
+// other. The statement then reloads its operands, into the registers where the two sides meet.
+func (c *crowded) aroundCall(statement []byte) []byte {
+	kind := c.types[c.IntN(len(c.types))]
+	sides := [][]byte{cat(c.draw(kind), c.set(kind, c.IntN(c.live))), cat(coin(), []byte{0x1a}, statement)}
+	first := c.IntN(2)
+	return cat(c.get('i'), i32c(1), []byte{0x71, 0x04, 0x40}, sides[first], []byte{0x05}, sides[1-first], []byte{0x0b})
 }
 
 // keep mixes a value into an integer local, so that no later statement can hide a wrong one.
@@ -316,7 +328,7 @@ func (c *crowded) show() (code []byte) {
 	at := int32(32)
 	for t, kind := range []byte(c.types) {
 		for i := range c.live {
-			code, at = cat(code, i32c(16384+at), []byte{0x20}, c.local(kind, i), []byte{0x36 + byte(t), 0, 0}), at+8
+			code, at = cat(code, i32c(16384+at), c.at(kind, i), []byte{0x36 + byte(t), 0, 0}), at+8
 		}
 	}
 	win := cat(i32c(16384), c.get('i'), i32c(511), []byte{0x71, 0x36, 0, 0})

@@ -14,10 +14,6 @@ import (
 	"github.com/edgereel/edgereel/internal/util/wasmdebug"
 )
 
-// architecture selects the faults of the engine that modules must avoid. It is a variable so that
-// a test can bring them back with the linker's -X flag.
-var architecture = runtime.GOARCH
-
 // Module is one loaded game: compiled code, its manifest and its instances.
 type Module struct {
 	host     *Host
@@ -92,7 +88,7 @@ func newModule(ctx context.Context, h *Host, digest [32]byte, wasm []byte, versi
 	}
 	// The cache holds code without these changes, so that all releases can share it. The engine
 	// finds its native code by the hash of the changed code, so it cannot reuse a faulty version.
-	tracked, err := dirty.Instrument(code, uint32(m.profile.limits().MemoryPages), architecture == "arm64")
+	tracked, err := dirty.Instrument(code, uint32(m.profile.limits().MemoryPages), h.faults())
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrRefusedModule, err)
 	}
@@ -114,6 +110,15 @@ func newModule(ctx context.Context, h *Host, digest [32]byte, wasm []byte, versi
 		cache.put(digest, code, report)
 	}
 	return m, nil
+}
+
+// faults returns the faults of the engine that modules must avoid. The interpreter runs the
+// original instructions, so that a comparison with it also checks their replacements.
+func (h *Host) faults() dirty.Faults {
+	if h.cfg.Interpreter {
+		return 0
+	}
+	return dirty.FaultsOn(runtime.GOARCH)
 }
 
 // initialize starts a temporary instance, saves its initial state in m.pristine, and

@@ -12,8 +12,8 @@ import (
 	"sync"
 )
 
-// selfTestGame applies every integer instruction while more values are live than a CPU has
-// registers, and shows all of them in its presentation. TestSelfTest_Game generates it.
+// selfTestGame applies every numeric instruction to many live values, and shows all of them in its
+// presentation. It also has a case of each known fault of the engine. TestSelfTest_Game generates it.
 //
 //go:embed selftest.wasm
 var selfTestGame []byte
@@ -21,7 +21,7 @@ var selfTestGame []byte
 const (
 	selfTestSteps = 16
 	// selfTestDigest covers everything that those steps return, including their fuel.
-	selfTestDigest = "048254b0350eaeaf35761a3f118588c96a294598972b5f38f325bc01f3e50aa7"
+	selfTestDigest = "e25dad72819b9516764447a896ab4ac7d383f36af10dec691076d20e0d755d06"
 )
 
 // The self-test of each engine runs at most once in a process.

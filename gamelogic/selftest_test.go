@@ -10,7 +10,12 @@ import (
 
 // After -update, the error of any NewHost has the new value of selfTestDigest.
 func TestSelfTest_Game(t *testing.T) {
-	want := crowdedGame(t, 1, 16, 0, false)
+	c := newCrowded(t, 1, 8, true)
+	var faults []byte
+	for _, known := range knownFaults {
+		faults = cat(faults, known.statement(c), c.keep('l', c.at('l', 2)), c.keep('d', c.at('d', 3)))
+	}
+	want := c.game(t, cat(faults, c.statements(0)))
 	if *update {
 		if err := os.WriteFile("selftest.wasm", want, 0o644); err != nil {
 			t.Fatal(err)

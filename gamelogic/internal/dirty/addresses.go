@@ -10,7 +10,7 @@ import (
 type value struct {
 	base, offset uint32
 	// These are false only if the compiler cannot take the value for the constant 0, or for the
-	// result of an "and" in the same basic block. See miscompiled.go.
+	// result of an "and" in the same basic block. See ZeroBeforeAnd.
 	mayBeZero, mayBeAnd bool
 }
 

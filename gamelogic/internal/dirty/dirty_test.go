@@ -29,7 +29,7 @@ func start(ctx context.Context, t *testing.T, cfg wazero.RuntimeConfig, wasm []b
 
 func startTracked(t *testing.T, cfg wazero.RuntimeConfig, wasm []byte) (api.Module, *Memory) {
 	t.Helper()
-	tracked, err := Instrument(wasm, testLimitPages, runtime.GOARCH == "arm64")
+	tracked, err := Instrument(wasm, testLimitPages, FaultsOn(runtime.GOARCH))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -147,9 +147,9 @@ func TestOperands(t *testing.T) {
 
 func TestInstrument_RejectsUnknownInstructions(t *testing.T) {
 	for name, code := range map[string][]byte{
-		"table.set": {0x26, 0}, "data.drop": {opPrefix, 9, 0}, "table.copy": {opPrefix, 14, 0, 0}, "v128.store": {0xfd, 11, 0, 0}, "atomic store": {0xfe, 0x17, 2, 0},
+		"typed select": {0x1c, 1, typeF64}, "table.set": {0x26, 0}, "data.drop": {opPrefix, 9, 0}, "table.copy": {opPrefix, 14, 0, 0}, "v128.store": {0xfd, 11, 0, 0}, "atomic store": {0xfe, 0x17, 2, 0},
 	} {
-		if _, err := Instrument(assemble([]byte{0, 1}, code), testLimitPages, false); err == nil {
+		if _, err := Instrument(assemble([]byte{0, 1}, code), testLimitPages, 0); err == nil {
 			t.Errorf("%s was accepted", name)
 		}
 	}

@@ -21,5 +21,5 @@
 //
 // Instrument runs on the output of package meter, so the added code uses no fuel and
 // counts towards no limit. For that reason it is also the pass that replaces the
-// instructions which the engine miscompiles (miscompiled.go).
+// instructions which the engine miscompiles (see Faults).
 package dirty

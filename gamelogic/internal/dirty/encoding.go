@@ -85,8 +85,17 @@ const (
 	opI64Sub, opI64Mul                   = 0x7d, 0x7e
 	opI64RemS, opI64RemU                 = 0x81, 0x82
 	opWrap, opExtendS, opExtendU         = 0xa7, 0xac, 0xad
+	opI32Clz, opI32Ctz                   = 0x67, 0x68
+	opI64Clz, opI64Ctz                   = 0x79, 0x7a
+	opI32Or, opI64Or                     = 0x72, 0x84
+	opF32Mul, opF64Mul                   = 0x94, 0xa2
+	opF32Copysign, opF64Copysign         = 0x98, 0xa6
+	opF32FromU64, opF64FromU64           = 0xb5, 0xba
+	opF32ToBits, opF64ToBits             = 0xbc, 0xbd
+	opF32FromBits, opF64FromBits         = 0xbe, 0xbf
 	opLastNumeric, opPrefix              = 0xc4, 0xfc
 
 	// These follow opPrefix.
-	opLastTruncation, opMemoryInit, opMemoryCopy, opMemoryFill = 7, 8, 10, 11
+	opLastTruncationToI32, opLastTruncation  = 3, 7
+	opMemoryInit, opMemoryCopy, opMemoryFill = 8, 10, 11
 )

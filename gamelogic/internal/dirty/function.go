@@ -8,9 +8,9 @@ const (
 	localLength
 	localI32
 	localI64
+	localSecondI64
 	localF32
 	localF64
-	localDivisor // only on arm64
 )
 
 // stores has the size of each store instruction from opI32Store on, and the local that
@@ -26,29 +26,34 @@ type function struct {
 	in        reader
 	out       writer
 	known     addresses
-	arm64     bool
+	types     operandTypes
+	avoid     Faults
 }
 
 // rewrite returns the instrumented body, which is valid until the next call.
-func (f *function) rewrite(body []byte, params uint32) []byte {
-	f.in, f.out, f.scratch = newReader(body), f.out[:0], params
-	added := []byte{3, typeI32, 1, typeI64, 1, typeF32, 1, typeF64}
-	if f.arm64 {
-		added = append(added, 1, typeI64)
-	}
+func (f *function) rewrite(body []byte, s signature) []byte {
+	f.in, f.out = newReader(body), f.out[:0]
+	f.types.begin(s)
+	added := []byte{3, typeI32, 2, typeI64, 1, typeF32, 1, typeF64}
 	groups := f.in.unsigned()
 	f.out.unsigned(groups + uint32(len(added)/2))
 	for range groups {
-		n := f.in.unsigned()
-		f.scratch += n
+		n, valueType := f.in.unsigned(), f.in.Byte()
 		f.out.unsigned(n)
-		f.out.bytes(f.in.Byte())
+		f.out.bytes(valueType)
+		for range n {
+			f.types.locals = append(f.types.locals, valueType)
+		}
 	}
+	f.scratch = uint32(len(f.types.locals))
 	f.out.bytes(added...)
 	f.known = addresses{locals: make([]value, f.scratch)}
 	f.known.forget()
 	for f.in.More() {
-		f.instruction()
+		start := f.in.Rest()
+		if f.instruction(); f.in.Err == nil {
+			f.types.apply(start)
+		}
 	}
 	return f.out
 }

@@ -6,19 +6,19 @@ const (
 	headerBytes = 8
 
 	sectionType, sectionImport, sectionFunction = 1, 2, 3
-	sectionMemory, sectionCode, sectionData     = 5, 10, 11
+	sectionMemory, sectionGlobal                = 5, 6
+	sectionCode, sectionData                    = 10, 11
 )
 
 // Instrument returns the module with write tracking added, and its memory limited to
 // limitPages. The module must come from meter.Rewrite, which has validated it, and must
 // define a memory and a function. An unknown instruction is an error, because it might
-// write to memory. The result avoids what the engine miscompiles on amd64 or, if arm64
-// is set, on arm64.
-func Instrument(wasm []byte, limitPages uint32, arm64 bool) ([]byte, error) {
+// write to memory. The result avoids the given faults of the engine.
+func Instrument(wasm []byte, limitPages uint32, avoid Faults) ([]byte, error) {
 	if limitPages > maxPages {
 		return nil, fmt.Errorf("track writes: a memory of %d pages, at most %d", limitPages, maxPages)
 	}
-	m, r, out := &module{limitPages: limitPages, arm64: arm64}, newReader(wasm), make(writer, 0, 2*len(wasm))
+	m, r, out := &module{limitPages: limitPages, avoid: avoid}, newReader(wasm), make(writer, 0, 2*len(wasm))
 	out.bytes(r.Bytes(headerBytes)...)
 	for r.More() {
 		id, section := r.Byte(), newReader(r.sized())
@@ -36,11 +36,12 @@ func Instrument(wasm []byte, limitPages uint32, arm64 bool) ([]byte, error) {
 
 // module holds what the code section needs to know from the sections before it.
 type module struct {
-	limitPages     uint32
-	imports        uint32   // all imports are functions
-	typeParams     []uint32 // number of parameters of each type
-	functionParams []uint32 // number of parameters of each function that the module defines
-	arm64          bool
+	limitPages uint32
+	imports    uint32 // all imports are functions
+	types      []signature
+	functions  []signature // the imports come first
+	globals    []byte      // the type of each
+	avoid      Faults
 }
 
 // section returns a rewritten section. The type, function and code sections each gain
@@ -55,18 +56,21 @@ func (m *module) section(id byte, r *reader) (out writer) {
 		out.bytes(typeFunction, 2, typeI32, typeI32, 0)
 		for range count {
 			r.Byte()
-			m.typeParams = append(m.typeParams, uint32(len(r.sized())))
-			r.sized()
+			m.types = append(m.types, signature{params: r.sized(), results: r.sized()})
 		}
 	case sectionImport:
 		m.imports = count
+		for range count {
+			_, _, _ = r.sized(), r.sized(), r.Byte() // the module, the name and the kind
+			m.functions = append(m.functions, m.types[r.unsigned()])
+		}
 		return original
 	case sectionFunction:
 		out.unsigned(count + 1)
 		out.bytes(r.Rest()...)
-		out.unsigned(uint32(len(m.typeParams)))
+		out.unsigned(uint32(len(m.types)))
 		for range count {
-			m.functionParams = append(m.functionParams, m.typeParams[r.unsigned()])
+			m.functions = append(m.functions, m.types[r.unsigned()])
 		}
 	case sectionMemory:
 		hasMaximum, minimum, maximum := r.Byte() == 1, r.unsigned(), m.limitPages
@@ -76,11 +80,16 @@ func (m *module) section(id byte, r *reader) (out writer) {
 		out.bytes(1, 1) // one memory, with a maximum
 		out.unsigned(minimum + TablePages)
 		out.unsigned(maximum + TablePages)
+	case sectionGlobal:
+		for range count {
+			m.globals = append(m.globals, globalType(r))
+		}
+		return original
 	case sectionCode:
 		out.unsigned(count + 1)
-		f := &function{markRange: m.imports + count, arm64: m.arm64}
-		for _, params := range m.functionParams {
-			out.sized(f.rewrite(r.sized(), params))
+		f := &function{markRange: m.imports + count, types: operandTypes{module: m}, avoid: m.avoid}
+		for _, s := range m.functions[m.imports:] {
+			out.sized(f.rewrite(r.sized(), s))
 			if f.in.Err != nil {
 				r.Fail(f.in.Err)
 			}
@@ -95,6 +104,23 @@ func (m *module) section(id byte, r *reader) (out writer) {
 		return original
 	}
 	return out
+}
+
+// globalType reads a global, whose initial value is a constant, and returns its type.
+func globalType(r *reader) byte {
+	valueType, _ := r.Byte(), r.Byte()
+	switch r.Byte() {
+	case opF32Const:
+		r.Bytes(4)
+	case opF64Const:
+		r.Bytes(8)
+	default:
+		r.signed()
+	}
+	if r.Byte() != opEnd {
+		r.Fail(errMalformed)
+	}
+	return valueType
 }
 
 // moveSegment copies a data segment and moves its address past the card table.

@@ -1,7 +1,7 @@
 // Command playsteps plays rounds of game modules with fixed draws, and prints a line with
 // everything that each step returns. It imports little, so that it is quick to cross-compile.
 //
-// Usage: playsteps [-interpreter] [-rounds N] MODULE...
+// Usage: playsteps [-interpreter] [-rounds N] [-cache DIR] [-ignore FAULTS] [-ignore-at-start FAULTS] MODULE...
 package main
 
 import (
@@ -16,17 +16,22 @@ import (
 	"path/filepath"
 
 	"github.com/edgereel/edgereel/gamelogic"
+	"github.com/edgereel/edgereel/gamelogic/internal/dirty"
 )
 
 func main() {
 	log.SetFlags(0)
 	ctx := context.Background()
 	interpreter, rounds := flag.Bool("interpreter", false, "do not compile the modules"), flag.Int("rounds", 1, "rounds of each module")
+	cache := flag.String("cache", "", "directory for compiled code")
+	ignore := flag.Uint("ignore", 0, "the dirty.Faults that the modules do not avoid")
+	flag.UintVar((*uint)(&dirty.Ignored), "ignore-at-start", 0, "the dirty.Faults that the self-test does not avoid")
 	flag.Parse()
-	host, err := gamelogic.NewHost(ctx, gamelogic.HostConfig{Interpreter: *interpreter})
+	host, err := gamelogic.NewHost(ctx, gamelogic.HostConfig{Interpreter: *interpreter, CompileCacheDir: *cache})
 	if err != nil {
 		log.Fatal(err)
 	}
+	dirty.Ignored = dirty.Faults(*ignore)
 	if host.Interprets() && !*interpreter {
 		log.Fatal("the host interprets the modules")
 	}

@@ -11,9 +11,6 @@ import (
 	"github.com/edgereel/edgereel/internal/testkit/inputs"
 )
 
-// emulator comes from install.sh.
-const emulator = "qemu-aarch64-static"
-
 // Build builds a main package for an architecture, and returns the binary's path.
 func Build(t *testing.T, goarch, source string, linkerFlags ...string) string {
 	t.Helper()
@@ -31,6 +28,19 @@ func Build(t *testing.T, goarch, source string, linkerFlags ...string) string {
 // script's own process. That binary cannot start itself as a child, so a node cannot check games.
 func ARM64(t *testing.T, source string, linkerFlags ...string) string {
 	t.Helper()
+	return emulated(t, "qemu-aarch64-static", "", "arm64", source, linkerFlags)
+}
+
+// OldAMD64 is like ARM64 for the oldest kind of amd64 CPU on which games are compiled. It has
+// SSE4.1, but neither LZCNT nor BMI1.
+func OldAMD64(t *testing.T, source string) string {
+	t.Helper()
+	return emulated(t, "qemu-x86_64-static", "-cpu Nehalem", "amd64", source, nil)
+}
+
+// emulated needs an emulator that install.sh installs.
+func emulated(t *testing.T, emulator, options, goarch, source string, linkerFlags []string) string {
+	t.Helper()
 	qemu, err := exec.LookPath(emulator)
 	if err != nil {
 		lacking := t.Skipf
@@ -39,11 +49,11 @@ func ARM64(t *testing.T, source string, linkerFlags ...string) string {
 		}
 		lacking("%s is missing: run internal/testkit/binaries/install.sh", emulator)
 	}
-	binary := Build(t, "arm64", source, linkerFlags...)
+	binary := Build(t, goarch, source, linkerFlags...)
 	// A process that is forked while this one has the script open for writing would make it
 	// fail to start with "text file busy", so a child writes it.
 	write := exec.CommandContext(t.Context(), "sh", "-c", `cat >"$0" && chmod +x "$0"`, binary+".sh")
-	write.Stdin = strings.NewReader(fmt.Sprintf("#!/bin/sh\nexec %q \"${0%%.sh}\" \"$@\"\n", qemu))
+	write.Stdin = strings.NewReader(fmt.Sprintf("#!/bin/sh\nexec %q %s \"${0%%.sh}\" \"$@\"\n", qemu, options))
 	if out, err := write.CombinedOutput(); err != nil {
 		t.Fatalf("write the script: %v\n%s", err, out)
 	}

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Installs Debian's QEMU, with which the tests run arm64 binaries on amd64.
+# Installs Debian's QEMU, with which the tests emulate arm64 and old amd64 CPUs.
 set -eu
 
 if ! command -v qemu-aarch64-static >/dev/null; then
