@@ -31,16 +31,7 @@ func newProvider(cfg Config, log *slog.Logger, kept *recent) *sdktrace.TracerPro
 	}
 	exporter := cfg.Exporter
 	if exporter == nil && cfg.exportsTraces(log) {
-		var options []otlptracehttp.Option
-		if cfg.OTLPEndpoint != "" {
-			options = append(options, otlptracehttp.WithEndpointURL(tracesURL(cfg.OTLPEndpoint)))
-		}
-		// This does not connect, so an unreachable collector cannot prevent startup.
-		if otlp, err := otlptracehttp.New(context.Background(), options...); err != nil {
-			log.Warn("no traces are sent; check the endpoint and the OTEL_* variables", "error", err)
-		} else {
-			exporter = otlp
-		}
+		exporter = cfg.newExporter(log)
 	}
 	options := []sdktrace.TracerProviderOption{sdktrace.WithSyncer(kept), sdktrace.WithResource(cfg.resource())}
 	if exporter != nil {
@@ -59,12 +50,76 @@ func newProvider(cfg Config, log *slog.Logger, kept *recent) *sdktrace.TracerPro
 	return sdktrace.NewTracerProvider(append(options, sdktrace.WithSampler(sampler))...)
 }
 
-// variable returns an environment variable in lower case, if the environment applies.
-func (cfg Config) variable(name string) string {
+// newExporter logs where the traces go. It returns nil if the settings are wrong.
+func (cfg Config) newExporter(log *slog.Logger) sdktrace.SpanExporter {
+	target, setBy := cfg.tracesTarget()
+	if target == nil {
+		log.Warn("no traces are sent, because the OTLP endpoint is not a URL such as http://collector:4318", "set_by", setBy)
+		return nil
+	}
+	// This does not connect, so an unreachable collector cannot prevent startup.
+	exporter, err := otlptracehttp.New(context.Background(), otlptracehttp.WithEndpointURL(target.String()))
+	if err != nil {
+		log.Warn("no traces are sent; check the endpoint and the OTEL_* variables", "error", err)
+		return nil
+	}
+	// Any other part of the URL can hold a credential.
+	log.Info("traces are sent to a collector", "collector", target.Scheme+"://"+target.Host, "set_by", setBy)
+	return exporter
+}
+
+// tracesTarget returns the URL for traces, which is nil if it is invalid, and the setting that gave it.
+func (cfg Config) tracesTarget() (target *url.URL, setBy string) {
+	const forTraces, forAll = "OTEL_EXPORTER_OTLP_TRACES_ENDPOINT", "OTEL_EXPORTER_OTLP_ENDPOINT"
+	var endpoint string
+	switch {
+	case cfg.OTLPEndpoint != "":
+		endpoint, setBy = cfg.OTLPEndpoint, "telemetry.otlp_endpoint"
+	case cfg.exactVariable(forTraces) != "":
+		endpoint, setBy = cfg.exactVariable(forTraces), forTraces
+	case cfg.exactVariable(forAll) != "":
+		endpoint, setBy = cfg.exactVariable(forAll), forAll
+	default:
+		endpoint, setBy = cfg.defaultEndpoint(), "default"
+	}
+	target, err := url.Parse(endpoint)
+	if err != nil || target.Host == "" || target.Scheme != "http" && target.Scheme != "https" {
+		return nil, setBy
+	}
+	if setBy != "telemetry.otlp_endpoint" && cfg.otlpVariable("INSECURE") == "true" {
+		target.Scheme = "http" // as the Go SDK does
+	}
+	// Collector documentation usually shows only the host and port, but that URL returns 404.
+	lacksPath := strings.Trim(target.Path, "/") == ""
+	if setBy == forAll || lacksPath && setBy != forTraces {
+		target = target.JoinPath("v1", "traces")
+	}
+	return target, setBy
+}
+
+// defaultEndpoint is the specification's default for OTLP over HTTP. The Go SDK's own uses TLS, which
+// remains for a node whose variables ask for it.
+func (cfg Config) defaultEndpoint() string {
+	if cfg.otlpVariable("CERTIFICATE") != "" || cfg.otlpVariable("CLIENT_CERTIFICATE") != "" || cfg.otlpVariable("INSECURE") == "false" {
+		return "https://localhost:4318"
+	}
+	return "http://localhost:4318"
+}
+
+// exactVariable returns an environment variable, if the environment applies.
+func (cfg Config) exactVariable(name string) string {
 	if !cfg.OwnsProcess {
 		return ""
 	}
-	return strings.ToLower(strings.TrimSpace(os.Getenv(name)))
+	return strings.TrimSpace(os.Getenv(name))
+}
+
+// variable is exactVariable in lower case.
+func (cfg Config) variable(name string) string { return strings.ToLower(cfg.exactVariable(name)) }
+
+// otlpVariable returns an exporter's variable for traces, or else the one for all signals.
+func (cfg Config) otlpVariable(suffix string) string {
+	return cmp.Or(cfg.variable("OTEL_EXPORTER_OTLP_TRACES_"+suffix), cfg.variable("OTEL_EXPORTER_OTLP_"+suffix))
 }
 
 // exportsTraces reads the standard variables that the Go SDK leaves to the application, and warns
@@ -83,28 +138,13 @@ func (cfg Config) exportsTraces(log *slog.Logger) bool {
 	if cfg.OTLPEndpoint != "" {
 		return true
 	}
-	endpoint := cmp.Or(cfg.variable("OTEL_EXPORTER_OTLP_TRACES_ENDPOINT"), cfg.variable("OTEL_EXPORTER_OTLP_ENDPOINT"))
-	if !slices.Contains(exporters, "otlp") && (endpoint == "" || len(exporters) > 0) {
+	if !slices.Contains(exporters, "otlp") && (cfg.otlpVariable("ENDPOINT") == "" || len(exporters) > 0) {
 		return false
 	}
-	if u, err := url.Parse(endpoint); endpoint != "" && (err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https") {
-		log.Warn("no traces are sent, because the OTLP endpoint in the environment is not a URL such as http://collector:4318")
-		return false
-	}
-	if cmp.Or(cfg.variable("OTEL_EXPORTER_OTLP_TRACES_PROTOCOL"), cfg.variable("OTEL_EXPORTER_OTLP_PROTOCOL")) == "grpc" {
+	if cfg.otlpVariable("PROTOCOL") == "grpc" {
 		log.Warn("traces are sent over HTTP, although the environment asks for gRPC; use the collector's HTTP port, which is usually 4318")
 	}
 	return true
-}
-
-// tracesURL appends /v1/traces to an endpoint without a path. Collector documentation
-// usually shows only the host and port, but that URL returns 404.
-func tracesURL(endpoint string) string {
-	u, err := url.Parse(endpoint)
-	if err != nil || strings.Trim(u.Path, "/") != "" {
-		return endpoint
-	}
-	return u.JoinPath("v1", "traces").String()
 }
 
 func (cfg Config) resource() *resource.Resource {

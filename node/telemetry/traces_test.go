@@ -3,6 +3,7 @@ package telemetry_test
 import (
 	"bytes"
 	"encoding/pem"
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -21,12 +22,14 @@ func TestTraces_StandardVariables(t *testing.T) {
 		environment, endpoint string
 		ratio                 float64
 		embedded              bool
-		// path is where the spans arrive, if anywhere. sent and warning are parts of the request and of the only log line.
+		// path is where the spans arrive, if anywhere. sent and warning are parts of the request and of the only warning.
 		path, sent, warning string
 	}{
 		"nothing":                {},
 		"an endpoint":            {environment: endpoint, path: "/v1/traces", sent: "edgereel"},
 		"the traces endpoint":    {environment: endpoint + "OTEL_EXPORTER_OTLP_TRACES_ENDPOINT=URL/Own", path: "/Own"},
+		"a base path":            {environment: "OTEL_EXPORTER_OTLP_ENDPOINT=URL/secret", path: "/secret/v1/traces"},
+		"a bare traces endpoint": {environment: "OTEL_EXPORTER_OTLP_TRACES_ENDPOINT=URL", path: "/"},
 		"the file's endpoint":    {environment: endpoint, endpoint: "URL/file", path: "/file"},
 		"a service name":         {environment: "OTEL_SERVICE_NAME=slots", endpoint: "URL", path: "/v1/traces", sent: "slots"},
 		"attributes":             {environment: endpoint + "OTEL_RESOURCE_ATTRIBUTES=service.namespace=casino", path: "/v1/traces", sent: "casino"},
@@ -72,10 +75,45 @@ func TestTraces_StandardVariables(t *testing.T) {
 			if got := <-requests; got[0] != c.path || !strings.Contains(got[1], c.sent) {
 				t.Errorf("the collector got %q, want %q at %q", got, c.sent, c.path)
 			}
-			if len(lines(t, &log)) != min(len(c.warning), 1) || !strings.Contains(log.String(), c.warning) || strings.Contains(log.String(), "secret") {
+			announced := strings.Count(log.String(), `"collector":"`+collector.URL+`"`)
+			if c.path != "" && announced != 1 {
+				t.Errorf("the log does not name the collector once:\n%s", &log)
+			}
+			if len(lines(t, &log))-announced != min(len(c.warning), 1) || !strings.Contains(log.String(), c.warning) || strings.Contains(log.String(), "secret") {
 				t.Errorf("want the warning %q, got:\n%s", c.warning, &log)
 			}
 		})
+	}
+}
+
+// No span is started, so nothing is sent to these addresses. The log has the URL that the exporter is given.
+func TestTraces_LogTheirCollector(t *testing.T) {
+	const otlp, plain, encrypted = "OTEL_TRACES_EXPORTER=otlp ", "http://localhost:4318 default", "https://localhost:4318 default"
+	for environment, want := range map[string]string{
+		"":                          "",
+		"OTEL_TRACES_EXPORTER=none": "",
+		otlp:                        plain,
+		otlp + "OTEL_EXPORTER_OTLP_PROTOCOL=http/protobuf":                               plain,
+		otlp + "OTEL_EXPORTER_OTLP_PROTOCOL=http/json":                                   plain,
+		otlp + "OTEL_EXPORTER_OTLP_PROTOCOL=grpc":                                        plain,
+		otlp + "OTEL_EXPORTER_OTLP_INSECURE=false":                                       encrypted,
+		otlp + "OTEL_EXPORTER_OTLP_CERTIFICATE=" + writeCertificate(t):                   encrypted,
+		"OTEL_EXPORTER_OTLP_ENDPOINT=https://ann:secret@a.invalid/secret?key=secret":     "https://a.invalid OTEL_EXPORTER_OTLP_ENDPOINT",
+		"OTEL_EXPORTER_OTLP_ENDPOINT=https://a.invalid OTEL_EXPORTER_OTLP_INSECURE=true": "http://a.invalid OTEL_EXPORTER_OTLP_ENDPOINT",
+		"OTEL_EXPORTER_OTLP_TRACES_ENDPOINT=ann:secret@a.invalid":                        "",
+	} {
+		setOnlyVariables(t, environment)
+		var log bytes.Buffer
+		newTelemetry(t, telemetry.Config{OwnsProcess: true, LogOutput: &log})
+		text, got := log.String(), ""
+		for _, line := range lines(t, &log) {
+			if line["collector"] != nil {
+				got += fmt.Sprint(line["collector"], " ", line["set_by"])
+			}
+		}
+		if got != want || strings.Contains(text, "secret") {
+			t.Errorf("with %q, want the collector %q, got:\n%s", environment, want, text)
+		}
 	}
 }
 
