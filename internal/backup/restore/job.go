@@ -123,6 +123,8 @@ type Job struct {
 	boundaries map[uint32]storage.Boundary
 	// needsHistoryCommand is set if voters cannot decrypt some omitted segments.
 	needsHistoryCommand bool
+	// aheadMS says how far each shard's time was ahead of the clocks around the requested time.
+	aheadMS map[uint32]int64
 	// downloads is the directory that keeps the objects during Run.
 	downloads string
 
@@ -179,6 +181,9 @@ func open(ctx context.Context, cfg Config, recorded string) (*Job, error) {
 		return nil, err
 	}
 	if err := j.findRelated(ctx); err != nil {
+		return nil, err
+	}
+	if err := j.measureShardTime(ctx); err != nil {
 		return nil, err
 	}
 	if err := j.findCredentials(ctx); err != nil {

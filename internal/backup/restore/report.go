@@ -42,6 +42,9 @@ type ShardOutline struct {
 	ReplayBytes    int64  `json:"replay_bytes"` // the uncompressed snapshot and entries
 	Segments       uint64 `json:"segments"`     // sealed journal segments
 	NewestSeq      uint64 `json:"newest_seq"`   // the last sequence in the backup
+	// TimeAheadMS is about how far shard time was ahead of the clocks around the requested time. It is
+	// absent unless that was more than two seconds.
+	TimeAheadMS int64 `json:"time_ahead_ms,omitempty"`
 }
 
 // Outline must not be called during Run, which can add to Missing.
@@ -73,6 +76,7 @@ func (j *Job) Outline() Outline {
 		s := ShardOutline{
 			Shard: id, SnapshotSeq: c.Snapshot.Seq, SnapshotTimeMS: c.Snapshot.ToMS, ReplayBytes: c.Snapshot.Object.PlainBytes,
 			Segments: (c.Snapshot.SealedSeq - j.omittedSeq(id)) / j.wanted.segmentRecords(), NewestSeq: j.newest.chains[id].End.Seq,
+			TimeAheadMS: j.aheadMS[id],
 		}
 		for _, m := range c.Entries {
 			s.ReplayBytes += m.Object.PlainBytes

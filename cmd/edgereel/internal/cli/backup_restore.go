@@ -15,6 +15,7 @@ import (
 	"text/tabwriter"
 	"time"
 
+	"github.com/edgereel/edgereel/cmd/edgereel/internal/admin"
 	"github.com/edgereel/edgereel/internal/backup"
 	"github.com/edgereel/edgereel/internal/backup/lineage"
 	"github.com/edgereel/edgereel/internal/backup/restore"
@@ -229,7 +230,7 @@ func (b *backupRestore) printOutline(out io.Writer, job *restore.Job, plan provi
 	fmt.Fprintf(table, "Restore of cluster %s as %s, into %s\n\nsigner\t%s\n", o.Cluster, plan.Cluster, b.Out, o.Signer)
 	fmt.Fprintf(table, "backup complete up to\t%s (UTC)\n", restore.TimeText(o.RestorePointMS))
 	if o.TimeMS != 0 {
-		fmt.Fprintf(table, "undo operations after\t%s (UTC)\n", restore.TimeText(o.TimeMS))
+		fmt.Fprintf(table, "undo operations after\t%s (UTC, shard time)\n", restore.TimeText(o.TimeMS))
 	}
 	fmt.Fprintf(table, "voters\t%s\n\nSHARD\tHOME\tSNAPSHOT\tREPLAY\tSEGMENTS\tLAST SEQUENCE\n", strings.Join(plan.AllVoters(), ", "))
 	homes := map[uint32]string{}
@@ -249,6 +250,7 @@ func (b *backupRestore) printOutline(out io.Writer, job *restore.Job, plan provi
 	if err := b.printOmitted(table, job, plan); err != nil {
 		return err
 	}
+	printTimeAhead(table, o)
 	printSources(table, o)
 	if !o.SignerPinned {
 		fmt.Fprintln(table, "Compare the signer with your records, or pass it as --signer.")
@@ -291,6 +293,22 @@ func (b *backupRestore) printRole(out io.Writer, o restore.Outline, replaces []s
 		fmt.Fprintf(out, "Cluster %s has taken over from %s. To keep its payments, restore it instead: --cluster-id %[1]s\n", o.ReplacedBy, o.Cluster)
 	} else if time.Since(time.UnixMilli(o.RestorePointMS)) < activeBackupAge {
 		fmt.Fprintf(out, "Cluster %s may still be running, because its backup has just grown. If it serves players, it may need no takeover.\nTo replace it, stop it first, or its last payments and blocks may be lost.\n", o.Cluster)
+	}
+}
+
+// printTimeAhead warns if a time from the clocks would undo too much.
+func printTimeAhead(out io.Writer, o restore.Outline) {
+	var shards []uint32
+	var most time.Duration
+	for _, s := range o.Shards {
+		if s.TimeAheadMS > 0 {
+			shards, most = append(shards, s.Shard), max(most, time.Duration(s.TimeAheadMS)*time.Millisecond)
+		}
+	}
+	if len(shards) > 0 {
+		fmt.Fprintf(out, "Around that time, shard time was up to %[1]s ahead of the clocks in %[2]s, as after they were set back.\n"+
+			"If --time comes from a clock or a log, the restore also undoes up to %[1]s before it. Take it from `edgereel wallet statement --json` instead.\n",
+			most.Round(time.Second), admin.GroupNames(shards))
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -103,8 +104,13 @@ type cluster struct {
 	file, token string
 	client      *client.Client
 	voters      map[string]*nodes.Node
-	// offset is added to the voters' clocks.
-	offset time.Duration
+	// offset and steppedNS are added to the voters' clocks. The second can change while they run.
+	offset    time.Duration
+	steppedNS atomic.Int64
+}
+
+func (c *cluster) now() time.Time {
+	return time.Now().Add(c.offset + time.Duration(c.steppedNS.Load()))
 }
 
 func startCluster(t *testing.T, dir string) *cluster {
@@ -135,7 +141,7 @@ func (c *cluster) start(configs ...config.Config) {
 	}
 	launcher := nodes.Launcher{Options: func(opts *node.Options) {
 		opts.SegmentRecords, opts.Games, opts.BackupInterval = segmentRecords, builtin, 200*time.Millisecond
-		opts.Now = func() time.Time { return time.Now().Add(c.offset) }
+		opts.Now = c.now
 		opts.Gate = &push.InProcess{}
 		opts.Binary = os.DevNull // the nodes record their starts, as real ones do
 	}}
