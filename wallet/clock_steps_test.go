@@ -1,6 +1,7 @@
 package wallet_test
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -255,5 +256,24 @@ func TestClockSteps_FailoverAtTheEndOfSlewing(t *testing.T) {
 	w.sinceMS = 0
 	if w.step(0); w.s.ClockMS() != w.nowMS {
 		t.Errorf("dates are %d ms ahead, so a block would end early", w.s.ClockMS()-w.nowMS)
+	}
+}
+
+// The golden file is a snapshot of v0.7.0, with a skip, a shard time that is ahead, and a rejected jump.
+func TestGolden_V10_ClockSteps(t *testing.T) {
+	w, id := newSteppedWorld(t, 10), walletID(1)
+	w.must(w.limitOp(id, wallet.DailyLoss, 10))
+	w.must(w.limitOp(id, wallet.DailyLoss, 0))
+	for _, stepMS := range []int64{30 * oneMinuteMS, -20 * oneMinuteMS} {
+		w.wait(1000)
+		w.step(stepMS)
+	}
+	w.wait(1000)
+	if res := w.one(&wallet.Clock{ReadingsMS: []int64{w.nowMS + 2*hourMS}}); res.Incident != wallet.ClockJump {
+		t.Fatalf("the jump was accepted: %+v", res)
+	}
+	stored := golden(t, "v10", "snapshot", w.s.Snapshot())
+	if s, err := wallet.Restore(stored); err != nil || !bytes.Equal(s.Snapshot(), stored) || !bytes.Equal(w.s.Snapshot(), stored) {
+		t.Errorf("the snapshot's encoding has changed: %v", err)
 	}
 }

@@ -68,6 +68,12 @@ var keysV050 = strings.NewReplacer(
 	"provider: reels", "provider: reels, promo_types: true",
 )
 
+// keysV070 adds the keys that v0.7.0 introduced to a file with those of v0.5.0. v0.6.0 added none.
+var keysV070 = strings.NewReplacer(
+	"region: us-east, mesh", "region: us-east, area: us, mesh",
+	"jurisdiction: demo", "jurisdiction: demo, area: us",
+)
+
 // askReleased prints a node.yaml as a release parses it.
 const askReleased = `package main
 
@@ -109,6 +115,9 @@ func checkReleasedFiles(t *testing.T, r released.Release) {
 	}
 	if !r.Before(released.V050) {
 		files["all keys"] = keysV050.Replace(files["all keys"])
+	}
+	if !r.Before(released.V070) {
+		files["all keys"] = keysV070.Replace(files["all keys"])
 	}
 	kept := released.Recorded(t, r, r.File("parsed.json"), func() map[string]any {
 		meant := map[string]any{}

@@ -16,7 +16,8 @@ import (
 	"github.com/edgereel/edgereel/internal/testkit/unitgame"
 )
 
-// featureCalls leave the state that v0.3.0 to v0.6.0 introduced in a cluster. Each must succeed.
+// featureCalls leave the state that v0.3.0 to v0.7.0 introduced in a cluster, except for areas.
+// Each must succeed.
 var featureCalls = []question{
 	// A second brand with a profile, a catalogue and an access policy.
 	{call: "BrandService/SetBrand", body: `{"operator":"nova","create":true,"profile_name":"GB","time_zone":"Asia/Tokyo","frame_origins":["https://nova.example"],"abandoned_after_ms":86400000,"reason":"contract"}`},

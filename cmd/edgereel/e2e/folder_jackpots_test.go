@@ -64,9 +64,12 @@ func winJackpots(h *hosts, s *script) (proof []byte) {
 // data, and that the pool keeps its cap rule and its display name. The flags are for `ledger verify`.
 func (h *hosts) expectJackpots(r released.Release, flags ...string) {
 	h.t.Helper()
-	capRule, name := uint32(2), cappedTierName
-	if r == released.V050 {
+	capRule, name := uint32(3), cappedTierName
+	switch r {
+	case released.V050:
 		capRule, name = 1, ""
+	case released.V060:
+		capRule = 2
 	}
 	var verified struct{ Jackpots struct{ Wins, Declined int } }
 	if h.ask(&verified, append([]string{"ledger", "verify"}, flags...)...); verified.Jackpots.Wins < 2 || capRule == 1 && verified.Jackpots.Declined == 0 {

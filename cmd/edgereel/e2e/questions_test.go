@@ -2,6 +2,8 @@
 
 package e2e
 
+import "strings"
+
 // questionsV010 are calls that v0.1.0 supports. After adding one, record every
 // release again; see released.Release.Recording.
 var questionsV010 = []question{
@@ -342,4 +344,29 @@ var questionsV060 = []question{
 	{call: "UpgradeService/Hold", body: `{"draw_algorithm":2}`},
 	{call: "UpgradeService/Hold", body: `{"cap_rule":2}`},
 	{run: "cluster activate --draw-algorithm 2 --cap-rule 2"},
+}
+
+// questionsV070 are the calls that v0.7.0 added.
+var questionsV070 = []question{
+	// Display names stay unless a request removes them.
+	{call: "BrandService/SetBrand", body: strings.Replace(namedTiers, `"display_name":"`+cappedTierName+`",`, "", 1)},
+	{call: "BrandService/ListJackpots", body: `{"operator":"luna"}`, until: cappedTierName},
+	{call: "BrandService/SetBrand", body: strings.NewReplacer(`"display_name":"`+cappedTierName+`",`, "", `"jackpots":{`, `"jackpots":{"remove_display_names":true,`).Replace(namedTiers)},
+
+	// A sign-out of one wallet, all violations, and cap rule 3, which a new cluster already has.
+	{call: "ProtectionService/SignOut", as: "luna", body: `{"wallet":"$sixth","key":"leave-2","reason":"test"}`},
+	{run: "player sign-out --wallet $funded --reason test --json"},
+	{run: "ledger verify --all"},
+	{call: "UpgradeService/Hold", body: `{"cap_rule":3}`},
+	{run: "cluster activate --cap-rule 3"},
+
+	// An area. From here on, a new brand needs one, and its wallets need no home region.
+	{call: "PlacementService/PlanRebalance", body: `{"goal":{"areas":[{"name":"world","regions":["eu-west","us-east","ap-south"]}]}}`},
+	{run: "cluster rebalance --area world=eu-west,us-east,ap-south --pause 0s --yes --json"},
+	{call: "PlacementService/GetPlacement", body: `{}`, until: `"world"`},
+	{call: "BrandService/SetBrand", body: `{"operator":"terra","create":true,"jurisdiction":"demo","reason":"test"}`},
+	{call: "BrandService/SetBrand", body: `{"operator":"terra","create":true,"jurisdiction":"demo","area":"world","reason":"test"}`},
+	{run: "operator create mars --jurisdiction demo --area world --reason test --json"},
+	{run: "cluster issue-token terra --role operator --json", keep: map[string]string{"terra": "prints.token"}},
+	{call: "OperatorService/OpenWallet", as: "terra", body: `{"player":"tess","currency":"EUR"}`},
 }

@@ -14,17 +14,12 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
-	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
 	"github.com/edgereel/edgereel/internal/backup"
-	"github.com/edgereel/edgereel/internal/backup/restore"
-	"github.com/edgereel/edgereel/internal/cluster/provision"
-	"github.com/edgereel/edgereel/internal/testkit/nodes"
 	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/released"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
-	"github.com/edgereel/edgereel/node/gateway"
 	"github.com/edgereel/edgereel/storage"
 )
 
@@ -126,16 +121,7 @@ func wrongAgedFiles(dir string) (wrong []string) {
 // startWithSmallSegments runs the voters in this process, because the binary has no such setting.
 func (h *hosts) startWithSmallSegments() {
 	h.t.Helper()
-	var configs []config.Config
-	for _, name := range devRegions {
-		cfg, err := restore.NodeConfig(provision.Folder(h.dir), name)
-		h.must(err)
-		configs = append(configs, cfg)
-	}
-	nodes.Launcher{Options: func(o *node.Options) { o.SegmentRecords = agedSegmentRecords }}.Start(h.t, configs...)
-	h.awaitVoters(devRegions...)
-	h.file = h.readFile()
-	h.client = h.reach()
+	h.startInProcess(devRegions, func(o *node.Options) { o.SegmentRecords = agedSegmentRecords })
 }
 
 func (h *hosts) expectAged(state agedState) {
@@ -161,44 +147,23 @@ func (h *hosts) depositCent(wallet, id string) (*edgereelv1.CashResponse, error)
 	return h.client.Operator(h.file.OperatorToken).Deposit(h.t.Context(), &edgereelv1.DepositRequest{Wallet: wallet, TransactionId: id, AmountMinor: 1, Currency: "EUR"})
 }
 
-// prepareAged writes the settings, and certificates and a token that are valid from the given
-// time until after today. It keeps existing keys and data.
+// prepareAged is prepareStored for the aged cluster.
 func (h *hosts) prepareAged(recipient string, archives map[string]config.Archive, from time.Time) {
 	h.t.Helper()
-	plan, err := provision.ReadPlan(filepath.Join(h.home, "plan.yaml"))
-	h.must(err)
-	plan.Shards, plan.SlotsPerShard, plan.Apart = 2, 16, false
+	plan := h.readPlan()
+	plan.Shards, plan.SlotsPerShard = 2, 16
 	for i, n := range plan.Nodes {
 		cfg := &plan.Nodes[i].Config
 		cfg.Operators = append(slices.Clone(cfg.Operators), config.Operator{ID: "nova", Jurisdiction: "demo"})
 		cfg.Storage.Archive = archives[n.Node]
-		cfg.Backup = config.Backup{Target: config.Target{URL: devBackup(h.dir)}, Recipients: []string{recipient}}
-		// With a short log, a voter cannot rebuild its journal by replaying it.
-		cfg.Raft = config.Raft{SnapshotEntries: 30, SnapshotCheckMS: 500, TrailingEntries: 20}
 	}
-	prepared, err := provision.Prepare(provision.Folder(h.dir), plan, from)
-	h.must(err)
-	issuer, err := prepared.Tokens()
-	h.must(err)
-	issuer.Now = func() time.Time { return from }
-	file := &clusterfile.File{Schema: clusterfile.Schema, CA: prepared.CA()}
-	file.OperatorToken, err = issuer.Operator("demo", gateway.AllRoles(), 4*agedBy)
-	h.must(err)
-	for _, n := range plan.Nodes {
-		h.must(prepared.Certify(n.Node, from, 4*agedBy))
-		file.Nodes = append(file.Nodes, clusterfile.Node{Node: n.Node, Region: n.Region, API: n.Public, Admin: n.Config.Addresses.Admin})
-	}
-	h.must(clusterfile.Write(filepath.Join(h.dir, "cluster.json"), file))
+	h.prepareStored(plan, recipient, from)
 }
 
 // TestWriteFolder_Aged has the latest release write the aged cluster; see testdata/folders/README.md.
 func TestWriteFolder_Aged(t *testing.T) {
 	stored := newStoredData(t)
-	options := fmt.Sprintf(`node.Options{SegmentRecords: %d, Now: func() time.Time {
-		ago, _ := time.ParseDuration(os.Getenv("CLOCK_BEHIND"))
-		return time.Now().Add(-ago)
-	}, `, agedSegmentRecords)
-	h := planHosts(t, released.Latest().PatchedProgram(t, "cmd/edgereel/internal/nodecmd/nodecmd.go", "node.Options{", options), "aged")
+	h := planHosts(t, programWithClock(t, fmt.Sprintf("SegmentRecords: %d, ", agedSegmentRecords)), "aged")
 	for _, dir := range []string{"keys", "dev-backup", "archive-folder", "archive-target"} {
 		h.must(os.MkdirAll(filepath.Join(h.dir, dir), 0o700))
 	}
@@ -207,7 +172,7 @@ func TestWriteFolder_Aged(t *testing.T) {
 	state, round := agedState{Recipient: recipient}, ""
 	run := func(ago time.Duration, archives map[string]config.Archive, use func()) {
 		h.prepareAged(recipient, archives, time.Now().Add(-ago))
-		h.nodeEnv = []string{"CLOCK_BEHIND=" + ago.String()}
+		h.setClocksBehind(ago)
 		h.startRegions()
 		h.awaitCheckpoints() // the newest ledger version is then active
 		use()

@@ -82,17 +82,24 @@ func restoreDevBackup(t *testing.T, dir string) *hosts {
 // planHosts writes plan.yaml for a cluster with a voter in each of devRegions.
 func planHosts(t *testing.T, bin, id string) *hosts {
 	t.Helper()
-	home := t.TempDir()
-	h := &hosts{cluster: &cluster{t: t, bin: bin, home: home, dir: filepath.Join(home, id), hand: map[string]*process{}}, addresses: map[string]string{}}
-	t.Cleanup(h.showLogs)
-	var err error
-	h.port, err = provision.FreePorts(2 * len(devRegions))
-	h.must(err)
+	h := newHosts(t, bin, id, len(devRegions))
 	plan := "cluster: " + id + "\noperators: [{id: demo, jurisdiction: demo}]\nnodes:\n"
 	for _, node := range devRegions {
 		plan += fmt.Sprintf("  - {node: %[1]s, region: %[1]s, address: %[2]q}\n", node, h.address(node))
 	}
-	write(t, filepath.Join(home, "plan.yaml"), []byte(plan))
+	write(t, filepath.Join(h.home, "plan.yaml"), []byte(plan))
+	return h
+}
+
+// newHosts reserves the ports of a cluster that has no plan yet.
+func newHosts(t *testing.T, bin, id string, nodes int) *hosts {
+	t.Helper()
+	home := t.TempDir()
+	h := &hosts{cluster: &cluster{t: t, bin: bin, home: home, dir: filepath.Join(home, id), hand: map[string]*process{}}, addresses: map[string]string{}}
+	t.Cleanup(h.showLogs)
+	var err error
+	h.port, err = provision.FreePorts(2 * nodes)
+	h.must(err)
 	return h
 }
 
@@ -113,13 +120,24 @@ func (h *hosts) restoreFrom(dir string, flags ...string) {
 
 func (h *hosts) startRegions() {
 	h.t.Helper()
-	for _, node := range devRegions {
+	h.startPlanned(devRegions)
+}
+
+func (h *hosts) startPlanned(voters []string) {
+	h.t.Helper()
+	for _, node := range voters {
 		h.start(node)
 	}
-	for _, node := range devRegions {
+	for _, node := range voters {
 		h.awaitLog(node, "node started")
 	}
-	h.awaitVoters(devRegions...)
+	h.connect()
+}
+
+// connect waits until every group has a leader and three voters, and then opens the client.
+func (h *hosts) connect() {
+	h.t.Helper()
+	h.awaitGroups(func(voters []string) bool { return len(voters) == 3 })
 	h.file = h.readFile()
 	h.client = h.reach()
 }

@@ -69,8 +69,20 @@ func useProgramsAfterUpgrade(t *testing.T, r released.Release) {
 	default:
 		h.bin = r.Program(t)
 		h.expectOutput(cappedTierName, "operator", "catalogue", "show", "demo")
-		h.switchToCapRule3(r.Program(t))
+		if r == released.V060 {
+			h.switchToCapRule3(r.Program(t))
+		} else {
+			h.adoptArea()
+		}
 	}
+}
+
+// adoptArea checks that a release's commands can put the upgraded cluster into an area, and that its
+// verifier reads the journals once a brand has been created there.
+func (h *hosts) adoptArea() {
+	h.ok(h.run("cluster", "rebalance", "--area", "world="+strings.Join(devRegions, ","), "--pause", "0s", "--yes"))
+	h.ok(h.run("operator", "create", "terra", "--jurisdiction", "demo", "--area", "world", "--reason", "contract"))
+	h.ok(h.run("ledger", "verify"))
 }
 
 // nameTier checks that a binary without display names still verifies the ledger, and loses no name.
@@ -92,6 +104,7 @@ func (h *hosts) switchToCapRule3(old string) {
 	h.ok(h.run("cluster", "activate", "--cap-rule", "3"))
 	h.expectOutput("use cap rule 3", "cluster", "activate", "--cap-rule", "2")
 	h.playAndAudit(h.bin, 2)
+	h.playAndAudit(released.V070.Program(h.t), 2)
 	h.bin = old
 	h.ok(h.run("cluster", "activate", "--cap-rule", "2"))
 	if res := h.run("ledger", "verify"); res.code != 11 || !strings.Contains(res.stdout+res.stderr, "too old to judge") {

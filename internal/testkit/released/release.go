@@ -39,7 +39,8 @@ var (
 	V040 = Release{Version: "0.4.0", Commit: "30fa98f1", LedgerVersion: 7}
 	V050 = Release{Version: "0.5.0", Commit: "a93803c4", LedgerVersion: 8}
 	V060 = Release{Version: "0.6.0", Commit: "1f8e0155", LedgerVersion: 9}
-	All  = []Release{V010, V020, V030, V040, V050, V060}
+	V070 = Release{Version: "0.7.0", Commit: "e8378a08", LedgerVersion: 10}
+	All  = []Release{V010, V020, V030, V040, V050, V060, V070}
 )
 
 // Latest returns the newest release.
