@@ -24,7 +24,7 @@ const (
 )
 
 // MaxClockDrift is the largest difference at which voters' clocks still confirm each other
-// (PROTOCOL 2). It equals the time by which a token may be used before it was issued.
+// (PROTOCOL 2).
 const MaxClockDrift = 10 * time.Second
 
 // term is the leader's state for its current term.

@@ -36,43 +36,68 @@ func (s *Shard) ClockAt(shardMS int64) int64 {
 	if shardMS < s.steps.slewFromMS || shardMS >= s.steps.slewUntilMS {
 		return shardMS
 	}
-	return shardMS - (s.steps.slewUntilMS-shardMS)/(slewDivisor-1)
+	leadMS := (s.steps.slewUntilMS - shardMS) / (slewDivisor - 1)
+	return shardMS - leadMS
 }
+
+// WasSetBack reports whether shard time has ever moved back, so that the journal is not sorted by time.
+func (s *Shard) WasSetBack() bool { return s.setBackMS != 0 }
 
 // advanceTo moves shard time forward to where it is when the clocks show clockMS.
 func (s *Shard) advanceTo(clockMS int64) {
+	var leadMS int64
 	if 0 < clockMS && clockMS < s.steps.slewUntilMS {
-		clockMS += (s.steps.slewUntilMS - clockMS) / slewDivisor
+		leadMS = (s.steps.slewUntilMS - clockMS) / slewDivisor
 	}
-	s.nowMS = max(s.nowMS, min(clockMS, maxTimeMS))
+	s.nowMS = max(s.nowMS, min(clockMS+leadMS, maxTimeMS))
 }
 
-// noteStep prepares for clocks that show agreedMS, after a known step forward of forwardMS.
-// Differences up to clockStepMS are the noise of reading distant clocks.
-func (s *Shard) noteStep(agreedMS, forwardMS int64) {
-	if forwardMS > clockStepMS {
-		s.advanceTo(agreedMS - forwardMS)
-	} else if agreedMS >= s.ClockMS()-clockStepMS {
+// noteStep records a step of the clocks as a skip or a slew. Differences up to clockStepMS are the
+// noise of reading distant clocks.
+func (s *Shard) noteStep(c comparison) {
+	s.steps.rejectedMS = c.rejectedMS
+	if leadMS := s.nowMS - c.agreedMS; !c.measured && leadMS < clockStepMS {
+		// The clocks have come close to shard time, through downtime or a step that nobody
+		// measured. Only the lead that remains is slewed.
+		s.steps.endSlewBy(slewEndMS(s.nowMS, max(leadMS, 0)))
+	}
+	steppedForward, steppedBack := c.forwardMS > clockStepMS, s.ClockMS()-c.agreedMS > clockStepMS
+	if !steppedForward && !steppedBack {
 		return
 	}
-	c := &s.steps
-	if agreedMS > s.nowMS {
-		c.slewUntilMS = min(c.slewUntilMS, s.nowMS)
-		c.addSkip(skip{s.nowMS, agreedMS})
-		return
+	if steppedForward {
+		s.advanceTo(c.agreedMS - c.forwardMS) // this much time has really passed
 	}
-	if s.nowMS >= c.slewUntilMS {
-		c.slewFromMS = s.nowMS
+	// A step forward can also leave shard time ahead, if it undoes a part of a step back.
+	if leadMS := s.nowMS - c.agreedMS; leadMS >= 0 {
+		s.steps.slew(s.nowMS, leadMS)
+	} else {
+		s.steps.endSlewBy(s.nowMS)
+		s.steps.addSkip(skip{s.nowMS, c.agreedMS})
 	}
-	c.slewUntilMS = agreedMS + slewDivisor*(s.nowMS-agreedMS)
 }
+
+// slewEndMS returns the time at which the clocks meet a slewed shard time that is leadMS ahead.
+func slewEndMS(nowMS, leadMS int64) int64 { return nowMS + (slewDivisor-1)*leadMS }
+
+// slew starts to remove a lead, or changes the end of the slewing that is under way.
+func (c *clockSteps) slew(nowMS, leadMS int64) {
+	if isSlewing := nowMS < c.slewUntilMS; !isSlewing {
+		c.slewFromMS = nowMS
+	}
+	c.slewUntilMS = slewEndMS(nowMS, leadMS)
+}
+
+func (c *clockSteps) endSlewBy(ms int64) { c.slewUntilMS = min(c.slewUntilMS, ms) }
 
 // addSkip forgets the skips that are older than the longest wait, and the shortest one if there
 // are still too many.
 func (c *clockSteps) addSkip(added skip) {
-	kept := slices.DeleteFunc(slices.Clone(c.skips), func(k skip) bool { return added.fromMS-c.afterSkips(k.fromMS) >= coolingOffMS })
-	if kept = append(kept, added); len(kept) > maxSkips {
-		i := slices.Index(kept, slices.MinFunc(kept, func(a, b skip) int { return cmp.Compare(a.lengthMS(), b.lengthMS()) }))
+	isOld := func(k skip) bool { return added.fromMS-c.afterSkips(k.fromMS) >= coolingOffMS }
+	kept := append(slices.DeleteFunc(slices.Clone(c.skips), isOld), added)
+	if len(kept) > maxSkips {
+		shortest := slices.MinFunc(kept, func(a, b skip) int { return cmp.Compare(a.lengthMS(), b.lengthMS()) })
+		i := slices.Index(kept, shortest)
 		kept = slices.Delete(kept, i, i+1)
 	}
 	c.skips = kept
@@ -96,25 +121,6 @@ func (c *clockSteps) afterSkips(ms int64) int64 {
 		}
 	}
 	return ms
-}
-
-// waited is like age, but does not count skipped time. It measures the waits that protect players.
-func (s *Shard) waited(sinceMS int64) int64 {
-	return s.nowMS - s.steps.afterSkips(s.nowMS-s.age(sinceMS))
-}
-
-// waitEndMS returns the time of the clocks at which a wait that began at sinceMS is over.
-func (s *Shard) waitEndMS(sinceMS, lengthMS int64) int64 {
-	endMS := s.nowMS - s.waited(sinceMS) + lengthMS
-	if endMS <= s.nowMS {
-		return min(endMS, s.ClockMS())
-	}
-	return s.ClockAt(endMS)
-}
-
-// slewedSince returns the real time since a timestamp that slewing has kept out of shard time.
-func (s *Shard) slewedSince(ms int64) int64 {
-	return max(min(s.nowMS, s.steps.slewUntilMS)-max(ms, s.steps.slewFromMS), 0) / (slewDivisor - 1)
 }
 
 func (c *clockSteps) isSet() bool {

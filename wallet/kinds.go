@@ -24,7 +24,8 @@ import (
 //     Its new seeds use draw algorithm 2. It adds jackpots and PayJackpot.
 //   - Version 9 adds cap rule 2 with ReadPots, and the display names of tiers.
 //   - Version 10 adds cap rule 3. A step of the clocks no longer stalls shard time or shortens a wait.
-const Version uint8 = 10
+//   - Version 11 lets no timestamp from another shard or a restored cluster end a limit early.
+const Version uint8 = 11
 
 // versionReleases is the first ledger version with the Release operation and with
 // statistics on each build's rounds.

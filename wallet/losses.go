@@ -19,8 +19,8 @@ func (s *Shard) losses(l *LimitState, zone ZoneOffsets) (current Losses) {
 	for period := range lossPeriods {
 		endMS := l.endMS(period)
 		switch {
-		case l.CountedMS > s.nowMS: // the clock was set back
-			endMS = zone.PeriodEndMS(period, s.nowMS-s.age(l.CountedMS))
+		case l.CountedMS > s.nowMS:
+			endMS = zone.PeriodEndMS(period, s.futureCountedMS(l.CountedMS))
 		case len(zone) != 0 || l.EndsMS[period] != 0:
 			endMS = max(endMS, zone.nearestEndMS(period, endMS))
 		}

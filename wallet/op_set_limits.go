@@ -124,10 +124,12 @@ func (o *SetLimits) change(s *Shard, a *account, c LimitChange, closed bool) {
 		return
 	}
 	l := s.inForce(*state.limit(c.Kind), closed)
+	// Repeating a request keeps its date, unless fast clocks have put that into the future.
+	isPostdated := l.RequestedMS > s.nowMS && s.version >= versionForeignTimes
 	switch {
 	case o.Confirm, closed && c.Value == 0, !closed && ceiling(c.Value) <= ceiling(l.Value):
 		l = Limit{Value: c.Value}
-	case l.RequestedMS == 0 || l.Pending != c.Value:
+	case l.RequestedMS == 0 || l.Pending != c.Value || isPostdated:
 		l.Pending, l.RequestedMS = c.Value, s.nowMS
 		l.NeedsConfirmation = s.operators[a.operator].settings().Rules.ConfirmIncreases
 	}

@@ -68,7 +68,7 @@ func ceiling(value int64) int64 { return cmp.Or(value, math.MaxInt64) }
 // current applies a pending value that is due. Play never stores the result, so a
 // corrected clock brings the stricter limit back.
 func (s *Shard) current(l Limit) Limit {
-	if l.RequestedMS != 0 && !l.NeedsConfirmation && s.waited(l.RequestedMS) >= coolingOffMS {
+	if l.RequestedMS != 0 && !l.NeedsConfirmation && s.nowMS >= s.cooledOffMS(l.RequestedMS) {
 		return Limit{Value: l.Pending}
 	}
 	return l
@@ -121,7 +121,7 @@ func (s *Shard) appendLimits(list []LimitView, a *account) []LimitView {
 func (s *Shard) limitView(kind LimitKind, l Limit) LimitView {
 	v := LimitView{Kind: kind, Value: l.Value, NeedsConfirmation: l.NeedsConfirmation}
 	if l.RequestedMS != 0 {
-		v.Pending, v.PendingAtMS = l.Pending, s.waitEndMS(l.RequestedMS, coolingOffMS)
+		v.Pending, v.PendingAtMS = l.Pending, s.deadlineMS(s.cooledOffMS(l.RequestedMS))
 	}
 	return v
 }

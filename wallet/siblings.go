@@ -142,7 +142,7 @@ func (s *Shard) learn(a *account, theirs *SharedLimits) {
 	}
 	l := &a.limits
 	if theirs.TimeChangedMS > l.TimeChangedMS {
-		l.Limits[SessionTime], l.TimeChangedMS = theirs.SessionTime, theirs.TimeChangedMS
+		l.Limits[SessionTime], l.TimeChangedMS = s.adoptSessionTime(a, theirs.SessionTime), theirs.TimeChangedMS
 	} else if theirs.TimeChangedMS == l.TimeChangedMS {
 		l.Limits[SessionTime] = l.Limits[SessionTime].tightenedBy(theirs.SessionTime)
 	}
@@ -154,6 +154,26 @@ func (s *Shard) learn(a *account, theirs *SharedLimits) {
 	if theirs.PlayedMS != 0 && s.nowMS-s.steps.afterSkips(theirs.PlayedMS) < breakMS {
 		s.joinSitting(a, min(theirs.StartedMS, s.nowMS), min(theirs.PlayedMS, s.nowMS))
 	}
+}
+
+// adoptSessionTime returns a wallet's limit after a change that a sibling has dated later. Two
+// shards' times can put concurrent changes in the wrong order, so a value that is looser than this
+// wallet has waited for becomes a pending one.
+func (s *Shard) adoptSessionTime(a *account, theirs Limit) Limit {
+	own := a.limits.Limits[SessionTime]
+	wasRequested := func(value int64) bool { return own.RequestedMS != 0 && ceiling(value) <= ceiling(own.Pending) }
+	isLooser := ceiling(theirs.Value) > ceiling(own.Value)
+	hasCooledOff := wasRequested(theirs.Value) && s.nowMS >= s.cooledOffMS(own.RequestedMS)
+	if !isLooser || hasCooledOff || s.version < versionForeignTimes {
+		return theirs
+	}
+	held := Limit{Value: s.current(own).Value, Pending: theirs.final()}
+	if wasRequested(held.Pending) {
+		held.RequestedMS, held.NeedsConfirmation = own.RequestedMS, theirs.NeedsConfirmation
+	} else {
+		held.RequestedMS, held.NeedsConfirmation = s.nowMS, s.operators[a.operator].settings().Rules.ConfirmIncreases
+	}
+	return held
 }
 
 func (s *Shard) joinSitting(a *account, startedMS, playedMS int64) {

@@ -40,6 +40,10 @@ func (s *Shard) encodeHead(w *writer) {
 	s.encodePots(w)
 	s.encodeReadings(w)
 	s.steps.encode(w)
+	if s.resumedMS != 0 {
+		w.byte(tagResumed)
+		w.int(s.resumedMS)
+	}
 }
 
 func (s *Shard) decodeHead(r *reader) {
@@ -72,6 +76,10 @@ func (s *Shard) decodeHead(r *reader) {
 	s.decodeReadings(r)
 	if s.version >= versionClockSteps {
 		s.steps.decode(r)
+	}
+	if s.version >= versionForeignTimes && r.tagged(tagResumed) {
+		s.resumedMS = r.int()
+		r.set(s.resumedMS != 0)
 	}
 	if r.err == nil && s.version > Version {
 		r.fail(fmt.Errorf("ledger version %d: %w", s.version, ErrUnsupported))

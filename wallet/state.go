@@ -20,6 +20,9 @@ type Shard struct {
 	// setBackMS is the value to which shard time was last moved back, or 0 if it never
 	// was; see age.
 	setBackMS int64
+	// resumedMS is the first agreed time after the last restore or recovery. It is 0 if there was
+	// none since version 11, or if shard time was set back later.
+	resumedMS int64
 	// guessed is true if anchorMS is only an estimate. This happens if a Clock
 	// operation rejected a time jump because the voters' clocks disagreed, and no
 	// leader had measured how much time had really passed; see agree.

@@ -29,6 +29,7 @@ const (
 	tagPots       = 0x64
 	tagReadings   = 0x66
 	tagClockSteps = 0x67
+	tagResumed    = 0x69
 )
 
 // tagLimitRules starts the fields of an operator's settings that concern player limits.
