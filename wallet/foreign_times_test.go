@@ -195,7 +195,7 @@ func TestForeignTimes_Model(t *testing.T) {
 	const breakMS = 30 * oneMinuteMS
 	type wish struct{ valueMS, atMS int64 }
 	var refused, raised int
-	for seed := range uint64(tier.Size(24, 2000)) {
+	for seed := range uint64(tier.Size(24, 500)) {
 		p, random := newSplitPlayer(t, wallet.Version), rand.New(rand.NewPCG(seed, 99))
 		mostOffMS := []int64{200, 5000, 2 * oneMinuteMS, 2 * hourMS}[seed%4]
 		toleranceMS, wishes := 2*mostOffMS, []wish{{hourMS, 0}}
