@@ -18,8 +18,8 @@ const (
 	// is longer than a leader election takes, to avoid retries: if the first attempt
 	// was applied, the registry rejects the retry.
 	studioCall = 10 * time.Second
-	// maxBlobBytes limits the size of a document that Blob reads into memory.
-	maxBlobBytes = 64 << 20
+	// maxBlobBytes limits the size of a document that Blob reads into memory. A front end is the largest.
+	maxBlobBytes = 512 << 20
 	// streamStall is how long a push waits for a progress message. A node sends one
 	// every two seconds.
 	streamStall = 15 * time.Second
@@ -138,23 +138,30 @@ func (s *Studio) Push(ctx context.Context, p Pushed, tell func(*edgereelv1.PushR
 		if silences >= 2*len(s.c.nodes) {
 			return nil, state.fail(state.last.effect)
 		}
-		if !s.nextAttempt(ctx, p.ModuleFile, state) {
+		if !s.nextAttempt(ctx, p.largestFile(), state) {
 			return nil, state.fail(state.last.effect)
 		}
 	}
 }
 
+func (p Pushed) largestFile() File {
+	if int64(len(p.FrontEnd)) > p.ModuleFile.Size() {
+		return inMemory(p.FrontEnd)
+	}
+	return p.ModuleFile
+}
+
 // nextAttempt chooses the node for the next attempt of a push, and backs off once every node
 // has been tried. It returns false if ctx ends first.
-func (s *Studio) nextAttempt(ctx context.Context, module File, state *progress) bool {
+func (s *Studio) nextAttempt(ctx context.Context, largest File, state *progress) bool {
 	all := len(state.visited) >= len(s.c.nodes)-1
 	code := state.last.detail.GetCode()
 	if code != codeBlobMissing {
 		s.move(operation{}, state)
 	}
 	// Waiting for a node that has a large file is faster than sending it to another one.
-	if module.Size() >= largeBytes && !slices.Contains(nodeFaults, code) {
-		s.at, all = s.furthest(ctx, module), true
+	if largest.Size() >= largeBytes && !slices.Contains(nodeFaults, code) {
+		s.at, all = s.furthest(ctx, largest), true
 	}
 	return !all || pauseFor(ctx, max(state.last.detail.GetRetryAfterMs(), 500))
 }

@@ -238,7 +238,7 @@ func (n *Node) newStudioService() (*catalog.StudioService, error) {
 		Blobs: n.blobs, Registry: n.registry, Gate: gate, FloorRTP: n.cfg.Limits.FloorRTP, MarginRTP: n.cfg.Limits.RTPMargin, AwaitMeter: n.distribution().AwaitMeter,
 		Quota: push.QuotaOf(n.cfg.Limits), Fetch: n.releases.Ensure, AwaitTables: n.distribution().AwaitTables, AwaitRevisions: n.distribution().AwaitRevisions,
 		Background: &push.Background{Node: n.cfg.Node, Budget: n.cfg.ReleaseChecks.Budget(), Progress: runner.Progress},
-		Rand:       n.opts.Rand, Now: n.now, Logger: n.log,
+		Rand:       n.opts.Rand, Now: n.now, Logger: n.log, LedgerVersion: n.lowestActiveVersion,
 	})
 	if err != nil {
 		return nil, err

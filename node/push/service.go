@@ -53,6 +53,9 @@ type Config struct {
 	// AwaitRevisions returns an error unless every voter allows the registry's first revision. If it
 	// is nil, revisions need a registry that already has their rules.
 	AwaitRevisions func(context.Context) error
+	// LedgerVersion, if set, returns the lowest active ledger version. It shows whether a voter
+	// may still run, or be rolled back to, a release that cannot serve a large front end.
+	LedgerVersion func() uint8
 	// Background, if set, leaves checks to the voters from ledger version 6 on. They play as
 	// many rounds as a game needs, so MaxRounds then limits only what a push may ask for.
 	Background *Background

@@ -27,13 +27,14 @@ type installer struct {
 }
 
 // workload is a kind of install. Each has its own workers, because a large table can take
-// minutes to verify and an hour to fetch.
+// minutes to verify and an hour to fetch, and a front end minutes to fetch.
 type workload int
 
 const (
 	smallBlob workload = iota
 	storedTable
 	missingTable
+	frontEnd
 	workloads
 )
 
@@ -86,13 +87,15 @@ func (in *installer) begin(ctx context.Context, state *registry.State) {
 		running[kind]++
 	}
 	now := time.Now()
-	large := largeModules(state)
+	large, zips := largeModules(state), frontEnds(state)
 	start := func(d blobs.Digest, load bool) {
 		if _, busy := in.busy[d]; busy || now.Before(in.retry[d].at) {
 			return
 		}
 		kind := smallBlob
-		if load || large[d] { // thousands of documents may be waiting
+		if zips[d] && !load {
+			kind = frontEnd
+		} else if load || large[d] { // thousands of documents may be waiting
 			kind = in.workloadOf(d, large[d])
 		}
 		if running[kind] == installers {
@@ -130,6 +133,16 @@ func largeModules(state *registry.State) map[blobs.Digest]bool {
 		}
 	}
 	return large
+}
+
+func frontEnds(state *registry.State) map[blobs.Digest]bool {
+	zips := map[blobs.Digest]bool{}
+	for _, r := range state.ReleasesAndRevisions() {
+		if !r.FrontEnd.IsZero() {
+			zips[blobs.Digest(r.FrontEnd)] = true
+		}
+	}
+	return zips
 }
 
 // workloadOf prefers the size on disk, because a starting node's registry may still be empty.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/json"
+	"fmt"
 	"log/slog"
 	"os"
 	"testing"
@@ -68,5 +69,40 @@ func TestInstaller_LargeTablesDelayNoOtherGame(t *testing.T) {
 		if in.begin(ctx, state); in.Loading() != c.loading {
 			t.Errorf("%+v: Loading is %t", c, in.Loading())
 		}
+	}
+}
+
+// A new node can take minutes for each front end, and a game may be released meanwhile.
+func TestInstaller_FrontEndsDelayNoGame(t *testing.T) {
+	store, err := blobs.Open(blobs.Config{Dir: t.TempDir()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var hold registry.Hold
+	game := registry.Game{ID: "rich"}
+	for i := range byte(10) {
+		zip := registry.Digest{1, i}
+		hold.Blobs = append(hold.Blobs, zip)
+		game.Releases = append(game.Releases, &registry.Release{Game: game.ID, Version: fmt.Sprint("1.0.", i), Phase: registry.Retired, FrontEnd: zip})
+	}
+	snapshot, err := json.Marshal(map[string]any{"version": 1, "games": []registry.Game{game}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	state, err := registry.Restore(snapshot)
+	if err != nil {
+		t.Fatal(err)
+	}
+	in := newInstaller(&Service{fetching: map[blobs.Digest]chan struct{}{}, failures: map[blobs.Digest]int{}, cfg: Config{
+		Blobs: store, Metrics: noMetrics{}, Logger: slog.New(slog.DiscardHandler), Peers: func() []string { return nil },
+		Hold: func(*registry.State) registry.Hold { return hold },
+	}})
+	defer in.wg.Wait()
+	in.begin(t.Context(), state)
+	module := registry.Digest{2}
+	hold.Modules = append(hold.Modules, module)
+	in.begin(t.Context(), state)
+	if _, started := in.busy[blobs.Digest(module)]; !started || len(in.busy) != installers+1 {
+		t.Errorf("%d installs are running, and the game has started: %t", len(in.busy), started)
 	}
 }

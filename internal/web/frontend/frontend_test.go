@@ -81,7 +81,7 @@ func TestCheck_Refuses(t *testing.T) {
 		{"index.html", "corrupt", func(h *zip.FileHeader) { h.CompressedSize64 = 10 }},
 		{"index.html a b", "overlaps", func(h *zip.FileHeader) { h.CompressedSize64 = 150 }},
 		{"index.html", "larger than 64 MiB", func(h *zip.FileHeader) { h.UncompressedSize64 = MaxFileBytes + 1 }},
-		{"index.html a b c d", "more than 256 MiB", func(h *zip.FileHeader) { h.UncompressedSize64 = MaxFileBytes }},
+		{"index.html a b c d e f g h i j k l m n o p", "more than 1024 MiB", func(h *zip.FileHeader) { h.UncompressedSize64 = MaxFileBytes }},
 	} {
 		archive := zipOf(t, c.names, c.edit)
 		if err := Check(archive, archive.Size()); !strings.Contains(fmt.Sprint(err), c.want) {

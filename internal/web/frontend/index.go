@@ -16,14 +16,20 @@ import (
 
 // The limits of a front end.
 const (
-	MaxZipBytes      = 64 << 20
-	MaxUnpackedBytes = 256 << 20
+	MaxZipBytes      = 512 << 20
+	MaxUnpackedBytes = 1 << 30
 	MaxFileBytes     = 64 << 20
 	MaxFiles         = 4096
 	MaxPathBytes     = 255
 
 	// maxDirectoryBytes limits the zip's list of entries, which is read before they are counted.
 	maxDirectoryBytes = 4 << 20
+)
+
+// Nodes up to v0.7.0 serve no front end that exceeds these limits.
+const (
+	formerZipBytes      = 64 << 20
+	formerUnpackedBytes = 256 << 20
 )
 
 const entryPage = "index.html"
@@ -56,6 +62,16 @@ func Check(archive io.ReaderAt, sizeBytes int64) error {
 		}
 	}
 	return nil
+}
+
+// FitsFormerLimits reports whether nodes of v0.7.0 and earlier can serve a zip.
+func FitsFormerLimits(archive io.ReaderAt, sizeBytes int64) bool {
+	entries, err := list(archive, sizeBytes)
+	var unpackedBytes uint64
+	for _, entry := range entries {
+		unpackedBytes += entry.UncompressedSize64
+	}
+	return err == nil && sizeBytes <= formerZipBytes && unpackedBytes <= formerUnpackedBytes
 }
 
 // ReadIndex indexes a zip that has passed Check.
