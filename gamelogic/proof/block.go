@@ -10,6 +10,8 @@ import (
 	"math"
 	"math/big"
 	"math/bits"
+
+	"github.com/edgereel/edgereel/gamelogic/table"
 )
 
 // block holds the totals of a block of rounds, in the form stored in a checkpoint.
@@ -18,7 +20,7 @@ type block struct {
 	Won      sum    `json:"won_minor"`
 	Squares  sum    `json:"won_squared"`
 	Hits     uint64 `json:"hits"`     // rounds that pay
-	Features uint64 `json:"features"` // rounds of more than one step
+	Features uint64 `json:"features"` // rounds of more than one step, apart from a table's collect
 	Most     int64  `json:"most_minor"`
 	Fuel     int64  `json:"fuel_max"` // most fuel used by one step
 	Digest   string `json:"digest"`   // SHA-256, hexadecimal
@@ -77,6 +79,8 @@ func (r *run) block(ctx context.Context, sim player, index int) (*block, error) 
 		}
 		defer s.leakChecker.close()
 	}
+	imported, isTable := r.g.(*table.Game)
+	holdsWins := isTable && imported.HoldsWins()
 	n := r.size(index)
 	var seen []Round // collected only for cfg.Observe
 	if r.cfg.Observe != nil {
@@ -102,7 +106,7 @@ func (r *run) block(ctx context.Context, sim player, index int) (*block, error) 
 		}
 		for i := range rounds {
 			played := &rounds[i]
-			if err := b.observe(played); err != nil {
+			if err := b.observe(played, holdsWins); err != nil {
 				return nil, err
 			}
 			buffer = binary.LittleEndian.AppendUint64(buffer, uint64(played.WinMinor))
@@ -127,7 +131,7 @@ func (r *run) size(index int) uint64 {
 	return min(BlockRounds, r.cfg.Rounds-uint64(index)*BlockRounds)
 }
 
-func (b *block) observe(played *Round) error {
+func (b *block) observe(played *Round, holdsWins bool) error {
 	b.Rounds++
 	if b.Nets != nil {
 		if err := b.Nets.observe(uint64(played.WinMinor)); err != nil {
@@ -142,7 +146,8 @@ func (b *block) observe(played *Round) error {
 		b.Hits++
 		b.Most = max(b.Most, played.WinMinor)
 	}
-	if played.Steps > 1 {
+	onlyCollects := holdsWins && played.WinMinor > 0 && played.Steps == 2
+	if played.Steps > 1 && !onlyCollects {
 		b.Features++
 	}
 	return nil

@@ -77,7 +77,7 @@ type SimulateResult struct {
 	HitFrequency float64    // share of rounds that pay
 	SD           float64    // standard deviation of a round's win, per unit of cost
 	MaxWinX      float64    // largest win, per unit of cost
-	// FeatureFrequency is the share of rounds of more than one step.
+	// FeatureFrequency is the share of rounds of more than one step. A table's collect does not count.
 	FeatureFrequency float64
 	FuelMax          int64 // most fuel used by one step
 	// RoundsPerCPUSecond excludes rounds loaded from a checkpoint.

@@ -82,6 +82,43 @@ func TestStudio_ImportsStakeEngine(t *testing.T) {
 	}
 }
 
+func TestStudio_CollectIsNoFeature(t *testing.T) {
+	dir := t.TempDir()
+	long := `{"board":"` + strings.Repeat("x", 10_000) + `"}`
+	for name, content := range map[string]string{
+		"index.json":  `{"modes":[{"name":"base","cost":1,"events":"books.jsonl","weights":"weights.csv"}]}`,
+		"weights.csv": "1,40,0\n2,58,80\n3,2,2500\n",
+		"books.jsonl": `{"id":1,"payoutMultiplier":0,"events":[]}
+{"id":2,"payoutMultiplier":80,"events":[]}
+{"id":3,"payoutMultiplier":2500,"events":[` + long + "," + long + "]}\n",
+	} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	file := filepath.Join(dir, "held.table")
+	run := func(args ...string) string {
+		code, out, errs := studioRun(t, args...)
+		if code != ExitOK {
+			t.Fatalf("%q: code %d: %s%s", args, code, out, errs)
+		}
+		return out
+	}
+	run("import", "stake-engine", dir, "--id", "held", "--hold-wins", "--out", file)
+	var r studio.SimulateReport
+	if err := json.Unmarshal([]byte(run("simulate", file, "--mode", "base", "--rounds", "2000", "--json")), &r); err != nil {
+		t.Fatal(err)
+	}
+	if r.HitFrequency < 0.5 || r.FeatureFrequency < 0.01 || r.FeatureFrequency > 0.04 {
+		t.Errorf("the hit frequency is %v and the feature frequency %v, want about 0.6 and 0.02", r.HitFrequency, r.FeatureFrequency)
+	}
+	for _, seed := range []string{"1", "2", "3"} {
+		if out := run("try", file, "--until", "feature", "--seed", seed, "--json"); !strings.Contains(out, "xxx") {
+			t.Errorf("seed %s finds an ordinary win:\n%s", seed, out)
+		}
+	}
+}
+
 func TestStudio_ImportRefuses(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "broken.table")
 	for name, c := range map[string]struct{ weights, id, says string }{

@@ -36,7 +36,7 @@ type SimulateReport struct {
 	HitFrequency       float64    `json:"hit_frequency"`         // share of rounds that pay
 	SD                 float64    `json:"sd"`                    // standard deviation of a round's win per unit of cost
 	MaxWinX            float64    `json:"max_win_x"`             // largest observed win, per unit of cost
-	FeatureFrequency   float64    `json:"feature_frequency"`     // share of rounds of more than one step
+	FeatureFrequency   float64    `json:"feature_frequency"`     // share of rounds of more than one step, apart from a table's collect
 	FuelMax            int64      `json:"fuel_max"`              // most fuel used by one step
 	RoundsPerCPUSecond float64    `json:"rounds_per_cpu_second"` // speed of this run; all other figures are the same on any machine
 	OutcomeDigest      string     `json:"outcome_digest"`        // SHA-256 of the simulation's parameters and every round in order

@@ -85,7 +85,7 @@ grid) and "feature" (a name). Anything else is printed unchanged.
 
 --until NAME finds a round whose "feature" is NAME, or that has a field starting
 with NAME whose value is not 0, false or empty. It treats - and _ as equal.
-"--until feature" finds a round with more than one step.
+"--until feature" finds a round with more than one step, apart from a table's collect.
 
 A round that fails, or that --until finds, comes with a --repeat command. That
 plays the same moves and draws, also after a rebuild. Replace try with preview in

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/edgereel/edgereel/gamelogic"
+	"github.com/edgereel/edgereel/gamelogic/table"
 	"github.com/edgereel/edgereel/internal/util/roundscript"
 )
 
@@ -194,7 +195,11 @@ func (g *tryGame) find(ctx context.Context, first, many uint64) (uint64, error) 
 		if err != nil {
 			return 0, err
 		}
-		if shown || g.x.until.round(gamelogic.ExactAmount(last.won()), g.stakeMinor, last.step) {
+		steps := last.step
+		if _, isTable := g.m.(*table.Game); isTable && g.x.until.anyFeature && last.st.Action == table.ActionCollect {
+			steps-- // every held win ends with it
+		}
+		if shown || g.x.until.round(gamelogic.ExactAmount(last.won()), g.stakeMinor, steps) {
 			return round, nil
 		}
 		g.x.p.tell(round-first+1, many)
@@ -210,6 +215,8 @@ type condition struct {
 	atLeast *big.Rat // minimum win, as a multiple of the stake
 	steps   int
 	feature string
+	// anyFeature means that steps does not count a table's collect.
+	anyFeature bool
 }
 
 func parseUntil(s string) (c condition, err error) {
@@ -219,7 +226,7 @@ func parseUntil(s string) (c condition, err error) {
 	case s == "win":
 		c.win = true
 	case s == "feature":
-		c.steps = 2
+		c.steps, c.anyFeature = 2, true
 	case some && key == "x":
 		var ok bool
 		if c.atLeast, ok = new(big.Rat).SetString(value); !ok || len(value) > 20 || c.atLeast.Sign() <= 0 {
