@@ -23,6 +23,9 @@ const (
 	adapterScript = "edgereel-adapter.js"
 )
 
+// adapterElement is also in the pages that earlier releases wrote, where [CurrentPage] looks for it.
+const adapterElement = `<script src="` + adapterScript + `"></script>`
+
 const adapterPage = `<!doctype html>
 <html lang="en" style="background: #000">
 <meta charset="utf-8">
@@ -30,7 +33,7 @@ const adapterPage = `<!doctype html>
 <link rel="icon" href="data:,">
 <title>Loading</title>
 <script type="application/json" id="settings">%s</script>
-<script src="` + adapterScript + `"></script>
+` + adapterElement + `
 <body style="display: grid; place-items: center; height: 100vh; margin: 0; color-scheme: dark">
 <progress aria-label="Loading"></progress>
 </body>

@@ -103,15 +103,19 @@ func (s *Site) serveFrontEnd(w http.ResponseWriter, r *http.Request, seeks chan 
 	}
 	defer s.downloads.Add(-1)
 	busy := s.downloads.Add(1) > maxDownloads
-	index, err := s.index(r.Context(), digest)
+	zip, err := s.index(r.Context(), digest)
 	if busy || err != nil {
 		s.Log.DebugContext(r.Context(), "cannot serve a front end", "digest", digest.String(), "busy", busy, "error", err)
 		w.Header().Set("Retry-After", "1")
 		http.Error(w, "The game is temporarily unavailable. Please try again.", http.StatusServiceUnavailable)
 		return
 	}
-	policy := s.Nodes.FrontEndPolicy(s.frameOrigins(r.PathValue("operator")))
-	frontend.Bundle{Archive: archive{s.Blobs, digest}, Index: index, Policy: policy, Immutable: true, Seeks: seeks}.Serve(newDownload(w), r, r.PathValue("file"))
+	name, bundle := r.PathValue("file"), frontend.Bundle{Archive: archive{s.Blobs, digest}, Index: zip.index}
+	if zip.adapterPage != nil && (name == "" || name == "index.html") {
+		bundle = *zip.adapterPage
+	}
+	bundle.Policy, bundle.Immutable, bundle.Seeks = s.Nodes.FrontEndPolicy(s.frameOrigins(r.PathValue("operator"))), true, seeks
+	bundle.Serve(newDownload(w), r, name)
 }
 
 // download is a response whose deadline moves as the client receives it.
