@@ -61,6 +61,8 @@ type Store struct {
 	Returns Returns
 	// RecountPots adds every shard's latest contributions to the registry's pots. It may be nil.
 	RecountPots func(context.Context) error
+	// FrontEnds is needed only for warnings about Stake Engine games. It may be nil.
+	FrontEnds *FrontEnds
 
 	quota quota
 }
@@ -154,6 +156,7 @@ func (s *Store) Commit(ctx context.Context, c Change) (_ Committed, err error) {
 			return Committed{}, err
 		}
 		warnings, err := s.reviewJackpots(ctx, stored, next, c.Request)
+		warnings = append(warnings, s.adapterWarnings(next, c.Request)...)
 		if err != nil || next == stored {
 			return Committed{Profile: next, warnings: &warnings, unchanged: true}, err
 		}
