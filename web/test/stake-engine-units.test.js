@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { load } from "./load.js";
 
-const { configOf, errorReply, fromMode, toMicros, toMode, toPayout, toStakeMinor } =
+const { configOf, errorReply, fromMode, toLang, toMicros, toMode, toPayout, toStakeMinor } =
   await load("stake-engine/protocol");
 const { eventsOf } = await load("stake-engine/books");
 const { numberFormatFor } = await load("stake-engine/currency");
@@ -90,6 +90,10 @@ test("errors have Stake Engine's codes, and an unknown outcome is not a rejectio
   }
 });
 
+test("a game gets only the languages that Stake Engine has", () => {
+  assert.deepEqual(["pt-BR", "ZH-Hant", "fi", "sv", "br", ""].map(toLang), ["pt", "zh", "fi", "en", "en", "en"]);
+});
+
 test("parts and fragments join in order", () => {
   const parts = [[1], "[2,", "3]", [], '{"a"', ":4}", [[5], 6]].map((part) =>
     typeof part === "string" ? { fragment: part, events: [] } : { events: part },
@@ -97,7 +101,8 @@ test("parts and fragments join in order", () => {
   assert.deepEqual(eventsOf(parts), [1, [2, 3], { a: 4 }, [5], 6]);
 });
 
-test("a round states what its mode costs", async () => {
+test("a round states what its mode costs", async (t) => {
+  t.mock.timers.enable({ apis: ["setTimeout"] });
   const { Adapter } = await load("stake-engine/adapter");
   const modes = [
     { name: "base", original: "base", costX100: 100 },
@@ -145,7 +150,7 @@ test("free rounds show their expiry beforehand and their total afterwards", asyn
   await adapter.respond("/wallet/authenticate", "");
   Object.assign(grant, { roundsLeft: 0, wonMinor: 45n });
   await adapter.respond("/wallet/play", JSON.stringify({ mode: "base", amount: 300_000 }));
-  assert.match(texts.join("\n"), /2 free rounds at 30 cents.*expire on June 1\d, 2031.*\n.*won 45 cents in total/);
+  assert.match(texts.join("\n"), /stake of 30 cents.*expire on June 1\d, 2031.*\n.*won 45 cents in total/);
 });
 
 test("a deposit at the casino reloads a game only if its balance is too low to play", async (t) => {
@@ -153,10 +158,10 @@ test("a deposit at the casino reloads a game only if its balance is too low to p
   const { Adapter } = await load("stake-engine/adapter");
   const modes = [{ name: "base", original: "base", costX100: 100 }];
   for (const [balanceMinor, want] of [
-    [5n, ["It is now 905 cents.", "reload"]],
+    [5n, ["Your balance is now 905 cents.", "reload"]],
     [100n, []],
   ]) {
-    const wallet = { ...euro, seamless: true, balanceMinor, carryFraction: 0n, sessions: [] };
+    const wallet = { ...euro, seamless: true, walletSeq: 1n, balanceMinor, carryFraction: 0n, sessions: [] };
     const launched = {
       wallet,
       money: (amount) => `${amount} cents`,
@@ -167,7 +172,7 @@ test("a deposit at the casino reloads a game only if its balance is too low to p
     const shown = [];
     const screen = { ask: async (_, text) => shown.push(text), reload: async () => shown.push("reload") };
     const adapter = new Adapter(launched, { modes }, screen, { load() {}, save() {} });
-    adapter.followCasino();
+    adapter.followBalance();
     await adapter.respond("/wallet/authenticate", "");
     wallet.balanceMinor += 900n;
     t.mock.timers.tick(24_000); // The interval of 20 s varies by up to a fifth.
@@ -177,3 +182,122 @@ test("a deposit at the casino reloads a game only if its balance is too low to p
     assert.deepEqual([balance.amount, adapter.status], [Number(wallet.balanceMinor) * 10_000, []]);
   }
 });
+
+const settled = () => new Promise(setImmediate);
+
+/** Starts an adapter on a wallet of 1,000 cents. Each bet of 100 takes the next result: a win in cents or a failure. */
+async function startAdapter(t, results, { webSDK = true, presentation = {}, answers = [] } = {}) {
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  const { Adapter } = await load("stake-engine/adapter");
+  const modes = [{ name: "base", original: "base", costX100: 100 }];
+  const wallet = { ...euro, balanceMinor: 1000n, carryFraction: 0n, walletSeq: 1n, sessions: [] };
+  const pay = (changeMinor) => {
+    wallet.balanceMinor += changeMinor;
+    return { ...wallet, walletSeq: ++wallet.walletSeq };
+  };
+  const session = {
+    freeRounds: [],
+    waitMS: 0,
+    rules: { presentation, modes: ["base"], betLevelsMinor: [100n] },
+    realityCheck: { netMinor: 0n, elapsedMS: 0 },
+    refresh() {},
+    async play() {
+      const win = results.shift();
+      if (win.code) return win;
+      session.realityCheck.netMinor += win - 100n;
+      const { balanceMinor, walletSeq } = pay(win - 100n);
+      const part = Buffer.from(`{"part":1,"payoutMultiplier":${win},"events":[]}`);
+      const won = { roundWinMinor: win, roundWinFraction: 0n, balanceMinor, carryFraction: 0n };
+      session.last = { round: `r-${walletSeq}`, ...won, position: { walletSeq }, presentation: part };
+      return { effect: "applied", value: session.last };
+    },
+  };
+  let change;
+  const player = {
+    wallet: async () => ({ effect: "applied", value: { ...wallet } }),
+    async *changes() {
+      for (;;) yield { effect: "applied", value: await new Promise((resolve) => (change = resolve)) };
+    },
+  };
+  const [shown, heard] = [[], []];
+  const screen = {
+    ask: async (title) => shown.push(title) && (answers.shift() ?? 0),
+    reload: () => new Promise(() => shown.push("reload")),
+  };
+  const lobby = {
+    urls: {},
+    played() {},
+    shown: () => heard.push("ended"),
+    balance: (amount) => heard.findLast((told) => told !== "ended") === amount || heard.push(amount),
+  };
+  const game = { unitStake: 100n, stakeMultipleMinor: 1n, modes };
+  const launched = { wallet: { ...wallet }, money: String, followRelease() {}, game, player, session };
+  const adapter = new Adapter(launched, { modes, webSDK }, screen, { load() {}, save() {} }, lobby);
+  adapter.followBalance();
+  await adapter.respond("/wallet/authenticate", "");
+  const play = () => adapter.respond("/wallet/play", '{"mode":"base","amount":1000000}');
+  return { adapter, play, shown, heard, deposit: (amountMinor) => change(pay(amountMinor)) };
+}
+
+test("a result stays hidden until the game has had time to show it, or bets again", async (t) => {
+  const presentation = { showNetPosition: true };
+  const { adapter, play, heard } = await startAdapter(t, [300n, 0n, 0n], { presentation });
+  await play();
+  await adapter.respond("/wallet/end-round", "");
+  t.mock.timers.tick(4000);
+  await adapter.respond("/bet/event", "");
+  t.mock.timers.tick(4999);
+  assert.deepEqual([heard.splice(0, 1), [...heard], adapter.status], [[1000n], [900n], ["Net position -100"]]);
+  t.mock.timers.tick(1);
+  assert.deepEqual([heard, adapter.status], [[900n, "ended", 1200n], ["Net position 200"]]);
+  await play();
+  assert.deepEqual(heard.slice(3), [1100n]);
+  await play();
+  assert.deepEqual(heard.slice(3), [1100n, "ended", 1000n]);
+});
+
+test("a deposit during the last affordable spin is offered after it", async (t) => {
+  const { play, shown, deposit } = await startAdapter(t, Array(10).fill(0n));
+  for (let i = 0; i < 10; i++) await play();
+  deposit(500n);
+  await settled();
+  assert.deepEqual(shown, []);
+  t.mock.timers.tick(5000);
+  await settled();
+  assert.deepEqual(shown, ["Your balance has changed", "reload"]);
+});
+
+test("a press pays for one prompt bet", async (t) => {
+  let nowMS = 0;
+  t.mock.method(performance, "now", () => nowMS);
+  const { adapter, play, shown } = await startAdapter(t, Array(6).fill(0n), { presentation: { noAutoplay: true } });
+  const { presses } = adapter;
+  const wait = () => (nowMS += 3000);
+  for (const [name, steps, asks] of [
+    ["a press", [() => presses.press()], 0],
+    ["its release", [() => presses.release()], 1],
+    ["an old press", [() => presses.press(), wait], 1],
+    ["a long press", [() => presses.press(), wait, () => presses.release()], 0],
+    ["a press that ended a bonus", [() => presses.press(), () => adapter.respond("/wallet/end-round", "")], 1],
+  ]) {
+    for (const step of steps) await step();
+    await play();
+    assert.equal(shown.splice(0).length, asks, name);
+  }
+});
+
+const refused = (code, effect = "not_applied") => ({ effect, code });
+
+for (const [name, failure, options, want, status] of [
+  ["web-sdk is reloaded", refused("stake_limit"), {}, ["No bet was placed", "reload"]],
+  ["another page gets its error", refused("stake_limit"), { webSDK: false }, ["No bet was placed"], 400],
+  ["the bet is repeated", refused("no_leader", "not_applied_retryable"), {}, ["No bet was placed"], 200],
+  ["or given up", refused("no_leader", "not_applied_retryable"), { answers: [1] }, ["No bet was placed", "reload"]],
+  ["a frozen round had its bet", refused("round_frozen"), {}, ["The game has stopped", "reload"]],
+]) {
+  test(`after a refusal, ${name}`, async (t) => {
+    const { play, shown } = await startAdapter(t, [failure, 0n], options);
+    const reply = await Promise.race([play(), settled()]);
+    assert.deepEqual([shown, reply?.status], [want, status]);
+  });
+}

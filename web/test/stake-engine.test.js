@@ -125,8 +125,8 @@ test("free rounds need no money, and no paid round follows them unasked", async 
   const grant = { wallet: player.wallet, grantId: "g", games: ["held"], rounds: 2, stakeMinor: 30, currency: "EUR" };
   await operate("PromotionService/GrantFreeRounds", { ...grant, expiresAtMs: Date.now() + 3_600_000 });
   await page.goto(await player.launch("held"));
-  await sees(page, "You have 2 free rounds at €0.30.");
-  await button(page, "Play them now").click();
+  await sees(page.getByRole("dialog", { name: "You have 2 free rounds" }), "the stake of €0.30");
+  await button(page, "Play now").click();
   const { config, balance } = await started(page);
   const free = { ...base, amount: 300_000 };
   assert.deepEqual([config.betLevels, balance.amount], [[free.amount], free.amount]);
@@ -196,8 +196,10 @@ test("a reality check holds the next bet, and the token is renewed", async (t) =
   const { jurisdiction: rules, maxBet } = (await open(page, await player.launch("held"))).config;
   assert.deepEqual([rules.disabledAutoplay, rules.disabledBuyFeature, rules.minimumRoundDuration], [true, true, 2500]);
   assert.equal(maxBet, 2e6);
+  await page.keyboard.press("Space");
   const { round } = await play(page, { ...base, amount: 1e6 });
   await Promise.all([page.waitForResponse("**/Renew"), endRound(page).then(() => page.clock.fastForward("20:00"))]);
+  await page.keyboard.press("Space");
   await beginPlay(page, base);
   await sees(page, `In that time you have ${round.active ? "won £0.91" : "lost £1.00"}.`);
   await sees(page, `Net position ${round.active ? "£0.91" : "-£1.00"}`);
@@ -214,7 +216,7 @@ test("a jackpot is shown and paid on top of the book", async (t) => {
   for (const game of ["held", "unheld"]) {
     const [page, player] = [await tab(t), await newPlayer()];
     await open(page, await player.launch(game));
-    await button(page, /^Jackpot: grand €0.01/).click();
+    await button(page, /^grand jackpot €0.01/).click();
     await sees(page.getByRole("dialog"), /grand/i);
     await button(page, "Close").click();
     const { round, balance } = await play(page, bonus);

@@ -103,6 +103,8 @@ func pages(t *testing.T, rounds string) {
 			c.awaitCaughtUp(n.Node)
 		}
 	}
+	c.releaseStakeGame(stakePublication(t), "zinc-mine", "stake-engine-sdk", "--hold-wins")
+	run(c.dev, "stake-engine-sdk.test.js", env...)
 	c.ask(new(any), "ledger", "verify")
 }
 

@@ -47,29 +47,37 @@ func stakePublication(t *testing.T) string {
 	return dir
 }
 
+// releaseStakeGame imports a publication, and releases it with a front end from testdata. It returns
+// the front end's path.
+func (c *cluster) releaseStakeGame(publication, game, page string, importFlags ...string) string {
+	t := c.t
+	t.Helper()
+	frontEnd, err := filepath.Abs(filepath.Join("testdata", page))
+	if err != nil {
+		t.Fatal(err)
+	}
+	readFile(t, frontEnd+"/index.html") // Go's test cache has to know of the file
+	base := filepath.Join(publication, game)
+	runIn(t, publication, nil, c.bin, append([]string{"studio", "import", "stake-engine", publication, "--id", game, "--version", "1.0.0", "--out", base + ".table"}, importFlags...)...)
+	pushed := c.studio("push", base+".table", "--par", base+".par.json", "--front-end", frontEnd, "--person", "ann")
+	if !strings.Contains(pushed.stderr, "Added the Stake Engine adapter") {
+		t.Errorf("push does not mention the adapter:\n%s", pushed.stderr)
+	}
+	c.studio("approve", game+"@1.0.0", "--person", "ben", "--reason", "a test")
+	c.studio("promote", game+"@1.0.0", "--wait", "--person", "ben", "--reason", "a test")
+	return frontEnd
+}
+
 // TestPages_StakeEngine follows docs/reference/game-releases.md#stake-engine-games. It plays a table that holds wins and
 // one that does not, on a cluster and in a preview.
 func TestPages_StakeEngine(t *testing.T) {
 	tier.Long(t)
 	run := pageTests(t)
-	frontEnd, err := filepath.Abs("testdata/stake-engine")
-	if err != nil {
-		t.Fatal(err)
-	}
-	readFile(t, frontEnd+"/index.html") // Go's test cache has to know of the file
 	c := startCluster(t, t.TempDir())
 	c.awaitActivation()
 	dir := stakePublication(t)
-	for game, flags := range map[string][]string{"held": {"--hold-wins"}, "unheld": nil} {
-		base := filepath.Join(dir, game)
-		runIn(t, dir, nil, c.bin, append([]string{"studio", "import", "stake-engine", dir, "--id", game, "--version", "1.0.0", "--out", base + ".table"}, flags...)...)
-		pushed := c.studio("push", base+".table", "--par", base+".par.json", "--front-end", frontEnd, "--person", "ann")
-		if !strings.Contains(pushed.stderr, "Added the Stake Engine adapter") {
-			t.Errorf("push does not mention the adapter:\n%s", pushed.stderr)
-		}
-		c.studio("approve", game+"@1.0.0", "--person", "ben", "--reason", "a test")
-		c.studio("promote", game+"@1.0.0", "--wait", "--person", "ben", "--reason", "a test")
-	}
+	frontEnd := c.releaseStakeGame(dir, "held", "stake-engine", "--hold-wins")
+	c.releaseStakeGame(dir, "unheld", "stake-engine")
 	preview := launch(t, c.command("studio", "preview", filepath.Join(dir, "held.table"), "--front-end", frontEnd), syscall.SIGTERM)
 	poll.UntilOrReport(t, preview.stderr.String, 2*time.Minute, func() bool { return previewLinks.MatchString(preview.stdout.String()) })
 	links := previewLinks.FindStringSubmatch(preview.stdout.String())

@@ -3,8 +3,8 @@
 import type { Failure, PlayResponse, Wallet } from "@edgereel/client";
 import { CasinoBalance, Lobby } from "@edgereel/client/game";
 import {
-  english,
-  explain,
+  type Amount,
+  exactCostOf,
   fractionsOf,
   freeBet,
   type LaunchedGame,
@@ -13,10 +13,11 @@ import {
   roundWinOf,
   stakesOf,
 } from "@edgereel/client/page";
-import { plural } from "../common/format";
-import { tierNameOf } from "../common/tiers";
+import { describeFailure, sentences, t } from "../play/texts";
 import type { Bookmark, Bookmarks } from "./bookmark";
 import { type Book, finish, persist, readBook, refresh } from "./books";
+import { Dialogs, reasonOf, type Screen } from "./dialogs";
+import { Presses } from "./presses";
 import {
   CallError,
   configOf,
@@ -32,16 +33,10 @@ import {
   toStakeMinor,
   unwrap,
 } from "./protocol";
-
-/** What the adapter shows on top of the game. */
-export interface Screen {
-  /** Shows a modal dialog, and returns the index of the button that the player chose. */
-  ask(title: string, text: string, buttons: string[], link?: "exit" | "cashier"): Promise<number>;
-  /** Loads the page again, because a game reads its bet levels and its active round only once. */
-  reload(): Promise<never>;
-}
+import { Suspense } from "./suspense";
 
 type Fields = Record<string, unknown>;
+type Balance = Pick<Wallet, "balanceMinor" | "walletSeq">;
 
 interface ShownRound {
   readonly book: Book;
@@ -53,13 +48,19 @@ const slowCallMS = 5000;
 
 export class Adapter {
   onPrize = () => {};
+  readonly presses = new Presses();
 
   readonly #launched: LaunchedGame;
   readonly #settings: Settings;
   readonly #screen: Screen;
   readonly #bookmarks: Bookmarks;
   readonly #lobby: Lobby;
-  #funds: Pick<Wallet, "balanceMinor" | "carryFraction">;
+  readonly #dialogs: Dialogs;
+  readonly #suspense = new Suspense((paid) => {
+    if (paid) this.#lobby.shown(paid);
+    this.#showBalance();
+  });
+  #funds: Wallet | PlayResponse;
   /** The round whose win the page has not collected with end-round. */
   #active: ShownRound | undefined;
   /** The grant that pays for every round until the page is loaded again. */
@@ -72,9 +73,10 @@ export class Adapter {
   /** The balance in the game's last response, and the casino's balance if it has changed since. */
   #toldMinor: bigint | undefined;
   #untoldMinor: bigint | undefined;
+  /** A balance that was seen outside the game's calls, and has not been shown yet. */
+  #news: Balance | undefined;
   /** What the player's last bet cost or would have cost. */
-  #wantedMinor = 0n;
-  #offeredReload = false;
+  #wanted: Amount = 0n;
 
   constructor(
     launched: LaunchedGame,
@@ -88,14 +90,24 @@ export class Adapter {
     this.#settings = settings;
     this.#screen = screen;
     this.#bookmarks = bookmarks;
+    this.#dialogs = new Dialogs(launched, (...dialog) => this.#ask(...dialog));
     this.#funds = launched.wallet;
   }
 
-  /** Starts to read a seamless wallet's balance while the game makes no calls. */
-  followCasino(): void {
-    if (!this.#launched.wallet.seamless) return;
-    this.#casino = new CasinoBalance(this.#launched.player, (wallet) => void this.#sawCasino(wallet));
-    this.#lobby.onCashier = () => void this.#casino?.expectDeposit();
+  /** Starts to watch for changes of the balance that the game did not cause, such as a deposit. */
+  async followBalance(): Promise<void> {
+    const { player, wallet, demo } = this.#launched;
+    if (wallet.seamless) {
+      this.#casino = new CasinoBalance(player, (read) => {
+        if (!this.#active && !this.#playing) this.#saw(read); // a reading during a round could lack its win
+      });
+      this.#lobby.onCashier = () => void this.#casino?.expectDeposit();
+    } else if (!demo) {
+      for await (const change of player.changes(wallet.walletSeq)) {
+        if (change.effect === "applied") this.#saw(change.value);
+        else if (needsRelaunch(change)) this.#stop(change);
+      }
+    }
   }
 
   /** Responds to a call. It never throws. */
@@ -107,15 +119,13 @@ export class Adapter {
         error instanceof CallError
           ? error.failure
           : { effect: "unknown", code: "internal", message: String(error), hint: "", refused: true };
-      const message = failure.code === "player_stopped" ? failure.message : explain(failure, this.#launched);
-      if (needsRelaunch(failure)) void this.#screen.ask("The game has stopped", message, []);
-      if (needsRelaunch(failure)) this.#lobby.stopped(failure.code);
-      if (needsRelaunch(failure)) this.#casino?.stop();
-      if (failure.code === "insufficient_funds") this.#offerCashier(message);
-      return errorReply(failure, message);
+      const reason = reasonOf(failure, this.#launched, this.#wanted);
+      if (needsRelaunch(failure)) this.#stop(failure);
+      else if ((await this.#explain(path, failure, reason)) === "retry") return await this.respond(path, body);
+      return errorReply(failure, reason);
     } finally {
       this.#casino?.postpone();
-      this.#lobby.balance(this.#untoldMinor ?? this.#cash / fractionsOf(1n));
+      this.#showBalance();
     }
   }
 
@@ -125,14 +135,50 @@ export class Adapter {
     const { showNetPosition, showElapsedTime } = session.rules?.presentation ?? {};
     const { netMinor, elapsedMS } = session.realityCheck;
     return [
-      demo && "Demo: play money",
-      this.#grant && `${plural(this.#freeRoundsLeft(this.#grant), "free round")} left`,
-      this.#grant && `Cash balance ${money({ fractions: this.#cash })}`,
-      this.#untoldMinor !== undefined && `Balance at your casino ${money(this.#untoldMinor)}`,
-      showNetPosition && `Net position ${money(netMinor - (this.#paidEarly?.roundWinMinor ?? 0n))}`,
-      showElapsedTime && `Time ${new Date(elapsedMS).toISOString().slice(11, 19)}`,
-      performance.now() > this.#slowAtMS && (session.jackpotPending ? english.jackpot_pending : english.unknown),
+      demo && t("demo"),
+      this.#grant && t("freeRoundsLeft", { count: this.#freeRoundsLeft(this.#grant) }),
+      this.#grant && t("cashBalance", { balance: money({ fractions: this.#cashWithout(this.#unseen) }) }),
+      this.#untoldMinor !== undefined && t("casinoBalance", { balance: money(this.#untoldMinor) }),
+      showNetPosition && t("netPosition", { amount: money(netMinor - (this.#unseen?.roundWinMinor ?? 0n)) }),
+      showElapsedTime && t("elapsed", { time: new Date(elapsedMS).toISOString().slice(11, 19) }),
+      performance.now() > this.#slowAtMS && sentences()[session.jackpotPending ? "jackpot_pending" : "unknown"],
     ].filter((text) => typeof text === "string");
+  }
+
+  #stop(failure: Failure): void {
+    void this.#screen.ask(t("stopped"), describeFailure(failure), []);
+    this.#suspense.reveal();
+    this.#lobby.stopped(failure.code);
+    this.#casino?.stop();
+  }
+
+  /**
+   * Shows why a call was refused. web-sdk shows any error on a screen that cannot be closed, so it never gets one:
+   * the call is repeated, or the game is loaded again.
+   */
+  async #explain(path: string, { code, effect }: Failure, reason: string): Promise<"retry" | "reply"> {
+    const isBet = path === "/wallet/play";
+    // A pending step means that an earlier call is still running.
+    if (code === "step_pending" || !path.startsWith("/wallet/")) return "reply";
+    const needsDeposit = code === "insufficient_funds";
+    if (needsDeposit) void this.#casino?.expectDeposit();
+    const link = needsDeposit && this.#lobby.urls.cashier ? "cashier" : "exit";
+    // A round freezes after its stake was taken.
+    const noBet = isBet && effect !== "unknown" && code !== "round_frozen";
+    const title = t(noBet ? "noBet" : path === "/wallet/authenticate" ? "cannotStart" : "stopped");
+    const ask = (...buttons: string[]) => this.#screen.ask(title, reason, buttons, link);
+    if (code === "player_stopped") return this.#settings.webSDK ? this.#screen.reload() : "reply";
+    if (!this.#settings.webSDK) {
+      if (isBet) void ask(t("close"));
+      return "reply";
+    }
+    // The page's own address may be down, while the client can still reach another region.
+    if (effect !== "not_applied_retryable") await ask(t(noBet ? "continue" : "tryAgain"));
+    else if ((await ask(t("tryAgain"), t("cancel"))) === 0) {
+      this.presses.press();
+      return "retry";
+    }
+    return this.#screen.reload();
   }
 
   async #route(path: string, request: Fields): Promise<object> {
@@ -144,14 +190,19 @@ export class Adapter {
           await this.#readWallet();
           return { balance: this.#tellBalance() };
         });
-      case "/wallet/play":
+      case "/wallet/play": {
         // A page that loses patience and calls again must not place a second bet.
         if (this.#playing) throw rejection("step_pending", "the previous call of play has not returned");
         this.#playing = true;
-        return this.#inTurn(() => this.#play(request)).finally(() => {
+        const pressed = this.presses.take();
+        return this.#inTurn(() => this.#play(request, pressed)).finally(() => {
           this.#playing = false;
+          this.presses.take(); // a press while this bet was pending was not meant for the next one
         });
+      }
       case "/wallet/end-round":
+        // web-sdk ends a bonus after the press that closes its last screen. Other pages may do so after the next spin's.
+        if (this.#settings.webSDK) this.presses.take();
         return this.#inTurn(async () => {
           await this.#endRound();
           return { balance: this.#tellBalance() };
@@ -177,9 +228,9 @@ export class Adapter {
     return result;
   }
 
-  async #ask(title: string, text: string, buttons = ["Continue"]): Promise<number> {
+  async #ask(...dialog: Parameters<Screen["ask"]>): Promise<number> {
     this.#slowAtMS = Infinity;
-    const chosen = await this.#screen.ask(title, text, buttons);
+    const chosen = await this.#screen.ask(...dialog);
     this.#slowAtMS = performance.now() + slowCallMS;
     return chosen;
   }
@@ -201,7 +252,7 @@ export class Adapter {
 
   /** Finds the round that is open in the cluster, or that was paid before this browser had shown all of it. */
   async #resume(): Promise<ShownRound | undefined> {
-    const { session, wallet, money } = this.#launched;
+    const { session, wallet } = this.#launched;
     const { sessions } = await this.#readWallet();
     const open = session.openRound;
     if (open?.frozen) throw rejection("round_frozen", `round ${open.round} is frozen`);
@@ -232,28 +283,29 @@ export class Adapter {
     this.#bookmarks.save(undefined);
     if (paid) {
       this.#funds = paid;
-      await this.#ask("Your last round", `It cannot be shown again. It paid ${money(roundWinOf(paid))}.`);
+      await this.#dialogs.finishedUnshown(paid);
       await this.#announce(paid);
     }
     return undefined;
   }
 
-  async #play(request: Fields): Promise<object> {
-    const { session, wallet } = this.#launched;
+  async #play(request: Fields, pressed: boolean): Promise<object> {
+    this.#suspense.reveal(); // a game that bets again has shown its last round
+    const { game, session, wallet } = this.#launched;
     const sent = String(request.mode);
     const bet = { mode: toMode(sent, this.#settings), stakeMinor: toStakeMinor(request.amount, wallet) };
     if (request.currency && request.currency !== wallet.currency) {
       throw rejection("wrong_currency", `the wallet's currency is ${wallet.currency}`);
     }
-    this.#wantedMinor = BigInt(Math.ceil(Number(bet.stakeMinor) * costOf(sent, this.#settings, this.#launched.game)));
+    this.#wanted = exactCostOf(game, bet);
     await this.#endRound();
     await this.#launched.followRelease();
     await this.#leaveSpentGrant();
-    await this.#checkReality();
-    await this.#awaitResume();
+    await this.#awaitConsent(pressed);
     const played = await playUntilKnown(session, { ...bet, grantId: this.#grant?.grantId });
     if (played.effect === "not_applied" && !needsRelaunch(played)) await this.#catchUp();
     const first = unwrap(played);
+    this.#suspense.spinning(first.round);
     this.#lobby.played(first);
     const amount = toMicros(fractionsOf(bet.stakeMinor), wallet);
     const bookmark = { round: first.round, mode: sent, amount, event: null };
@@ -269,27 +321,33 @@ export class Adapter {
     return { balance: this.#tellBalance(), round: this.#roundOf(round) };
   }
 
-  #offerCashier(message: string): void {
-    void this.#casino?.expectDeposit();
-    if (this.#casino && this.#lobby.urls.cashier) void this.#screen.ask("Low balance", message, ["Close"], "cashier");
+  #saw(news: Balance): void {
+    this.#news = news;
+    this.#showBalance();
+  }
+
+  /** Brings the lobby and the status line up to date. During a round, news of the balance could reveal its win. */
+  #showBalance(): void {
+    const [news, funds, told] = [this.#news, this.#funds, this.#toldMinor];
+    if (news && told !== undefined && !this.#playing && !this.#suspense.round) {
+      this.#news = undefined;
+      if (news.walletSeq >= ("position" in funds ? funds.position : funds).walletSeq) {
+        this.#untoldMinor = news.balanceMinor === told ? undefined : news.balanceMinor;
+        void this.#offerReload(told, news.balanceMinor);
+      }
+    }
+    this.#lobby.balance(this.#untoldMinor ?? this.#cashWithout(this.#unseen) / fractionsOf(1n));
   }
 
   /**
    * A game cannot be sent a balance, and many never ask for one. If the balance that it has would keep the player from
    * betting after a deposit, only a reload helps.
    */
-  async #sawCasino({ balanceMinor, walletSeq }: Wallet): Promise<void> {
+  async #offerReload(toldMinor: bigint, balanceMinor: bigint): Promise<void> {
     const { game, session, money } = this.#launched;
-    const told = this.#toldMinor;
-    // During a round, the balance could reveal its win.
-    if (told === undefined || this.#active || this.#playing) return;
-    if (walletSeq < (session.last?.position.walletSeq ?? 0n)) return;
-    this.#untoldMinor = balanceMinor === told ? undefined : balanceMinor;
-    this.#lobby.balance(balanceMinor);
-    const neededMinor = max(this.#wantedMinor, stakesOf(game, session.rules).defaultMinor);
-    if (balanceMinor <= told || told >= neededMinor || this.#grant || this.#offeredReload) return;
-    this.#offeredReload = true;
-    await this.#screen.ask("Your balance has changed", `It is now ${money(balanceMinor)}.`, ["Continue"]);
+    const needed = max(fractionsOf(this.#wanted), fractionsOf(stakesOf(game, session.rules).defaultMinor));
+    if (balanceMinor <= toldMinor || fractionsOf(toldMinor) >= needed || this.#grant) return;
+    await this.#screen.ask(t("balanceChanged"), t("balanceNow", { balance: money(balanceMinor) }), [t("continue")]);
     await this.#screen.reload();
   }
 
@@ -298,7 +356,7 @@ export class Adapter {
     const { session } = this.#launched;
     await refresh(session);
     if (session.openRound && !session.openRound.frozen) {
-      await this.#ask("Unfinished round", "You started a round in another window. It will continue here.");
+      await this.#dialogs.unfinishedElsewhere();
       await this.#screen.reload();
     }
     await this.#leaveSpentGrant();
@@ -306,11 +364,13 @@ export class Adapter {
 
   #activate(round: ShownRound): ShownRound {
     this.#active = round;
+    this.#suspense.spinning(round.bookmark.round);
     this.#bookmarks.save(round.bookmark);
     return round;
   }
 
   #mark(event: string): object {
+    if (this.#suspense.round) this.#suspense.spinning(this.#suspense.round);
     if (this.#active) {
       this.#active.bookmark = { ...this.#active.bookmark, event };
       this.#bookmarks.save(this.#active.bookmark);
@@ -324,65 +384,39 @@ export class Adapter {
     const paid = last.roundOpen ? await finish(this.#launched.session, last.round) : last;
     if (last.roundOpen) this.#funds = paid ?? (await this.#readWallet());
     await this.#announce(last);
-    if (paid) this.#lobby.shown(paid);
     this.#active = undefined;
     this.#bookmarks.save(undefined);
+    this.#suspense.ended(paid);
   }
 
-  /** A game knows only its book's payout, so the adapter explains the rest of the balance. */
   async #announce(step: PlayResponse | undefined): Promise<void> {
     if (!step?.jackpot) return;
     this.onPrize();
-    const tier = tierNameOf(step.jackpot, [this.#launched.session.rules?.jackpot]);
-    await this.#ask(
-      "Added to your balance",
-      `The ${tier} jackpot has paid you ${this.#launched.money(step.jackpot.prizeMinor)}, in addition to what the game shows.`,
-    );
+    await this.#dialogs.prize(step.jackpot);
   }
 
-  /** Holds a bet while the lobby has paused the game. The adapter cannot stop the game's autoplay, so it then asks. */
-  async #awaitResume(): Promise<void> {
-    while (this.#lobby.paused) {
-      const text = "Your casino has paused the game. You can place your bet once it resumes.";
-      if ((await this.#ask("The game is paused", text, ["Place the bet", "Stop"])) !== 0) {
-        throw rejection("player_stopped", "You have stopped playing. No bet was placed.");
-      }
+  /** Holds a bet until the brand's rules and the lobby allow it. The adapter cannot stop the game's autoplay. */
+  async #awaitConsent(pressed: boolean): Promise<void> {
+    const { session } = this.#launched;
+    if (session.realityCheck.due) {
+      await this.#dialogs.realityCheck();
+      session.realityCheck.acknowledge();
     }
-  }
-
-  async #checkReality(): Promise<void> {
-    const { session, money, lobbyURL } = this.#launched;
-    const { due, elapsedMS, netMinor } = session.realityCheck;
-    if (!due) return;
-    const time = plural(Math.floor(elapsedMS / 60_000), "minute");
-    const net = netMinor > 0n ? `won ${money(netMinor)}` : `lost ${money(-netMinor)}`;
-    const text = `You have been playing for ${time}. In that time you have ${net}.`;
-    if ((await this.#ask("Reality check", text, lobbyURL ? ["Keep playing"] : ["Keep playing", "Stop"])) !== 0) {
-      throw rejection("player_stopped", "You have stopped playing. No bet was placed.");
+    if (session.rules?.presentation?.noAutoplay && !pressed) {
+      await this.#dialogs.confirmBet(this.#grant ? undefined : this.#wanted);
     }
-    session.realityCheck.acknowledge();
+    while (this.#lobby.paused) await this.#dialogs.paused();
   }
 
   async #offerFreeRounds(): Promise<void> {
-    const { game, session, money } = this.#launched;
-    const bet = freeBet(game, session);
-    if (!bet) return;
-    const { maxWinMinor, expiresAtMs } = session.grant(bet.grantId) ?? {};
-    const rounds = `${plural(this.#freeRoundsLeft(bet), "free round")} at ${money(bet.stakeMinor)}`;
-    const cap = maxWinMinor ? ` Together they pay at most ${money(maxWinMinor)}.` : "";
-    const expiry = new Date(Number(expiresAtMs)).toLocaleString("en", { dateStyle: "long", timeStyle: "short" });
-    const text = `You have ${rounds}.${cap} Unused rounds expire on ${expiry}.`;
-    if ((await this.#ask("Free rounds", text, ["Play them now", "Later"])) === 0) this.#grant = bet;
+    const bet = freeBet(this.#launched.game, this.#launched.session);
+    if (bet && (await this.#dialogs.offerFreeRounds(bet, this.#freeRoundsLeft(bet)))) this.#grant = bet;
   }
 
   /** Stops the page after the last free round, so that autoplay cannot continue with the player's money. */
   async #leaveSpentGrant(): Promise<void> {
     if (!this.#grant || this.#freeRoundsLeft(this.#grant) > 0) return;
-    const { session, money } = this.#launched;
-    const cap = session.last?.freeRound?.roundCappedMinor ? "They reached their maximum win. " : "";
-    const ended = session.grant(this.#grant.grantId);
-    const total = ended ? `They won ${money(ended.wonMinor)} in total. ` : "";
-    await this.#ask("Your free rounds are over", `${cap}${total}Your balance is ${money({ fractions: this.#cash })}.`);
+    await this.#dialogs.freeRoundsOver(this.#grant.grantId, { fractions: this.#cashWithout(this.#paidEarly) });
     await this.#screen.reload();
   }
 
@@ -393,6 +427,7 @@ export class Adapter {
   async #readWallet(): Promise<Wallet> {
     const wallet = unwrap(await persist(() => this.#launched.player.wallet()));
     this.#funds = wallet;
+    if (this.#news && this.#news.walletSeq <= wallet.walletSeq) this.#news = undefined;
     return wallet;
   }
 
@@ -402,9 +437,15 @@ export class Adapter {
     return last?.roundOpen ? undefined : last;
   }
 
-  /** The balance and the carry, without the active round's win, in fractions of a minor unit. */
-  get #cash(): bigint {
-    const win = this.#paidEarly ? fractionsOf(roundWinOf(this.#paidEarly)) : 0n;
+  /** The step that has paid a round whose result the player has not seen yet. */
+  get #unseen(): PlayResponse | undefined {
+    const { last } = this.#launched.session;
+    return last && last.round === this.#suspense.round && !last.roundOpen ? last : this.#paidEarly;
+  }
+
+  /** The balance and the carry, without the win of a round, in fractions of a minor unit. */
+  #cashWithout(paid: PlayResponse | undefined): bigint {
+    const win = paid ? fractionsOf(roundWinOf(paid)) : 0n;
     return max(0n, fractionsOf(this.#funds.balanceMinor) + this.#funds.carryFraction - win);
   }
 
@@ -412,7 +453,7 @@ export class Adapter {
   #tellBalance(): object {
     const { wallet } = this.#launched;
     [this.#toldMinor, this.#untoldMinor] = [this.#funds.balanceMinor, undefined];
-    const fractions = max(this.#cash, fractionsOf(this.#grant?.stakeMinor ?? 0n));
+    const fractions = max(this.#cashWithout(this.#paidEarly), fractionsOf(this.#grant?.stakeMinor ?? 0n));
     return { amount: toMicros(fractions, wallet), currency: wallet.currency };
   }
 

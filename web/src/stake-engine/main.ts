@@ -2,14 +2,16 @@
 // so this script completes the launch first, and then replaces its own document with the studio's.
 
 import { Lobby, Pots } from "@edgereel/client/game";
-import { english, explain, type LaunchedGame, launch, needsRelaunch } from "@edgereel/client/page";
+import { type LaunchedGame, launch, needsRelaunch } from "@edgereel/client/page";
+import { loadLanguage, recallLanguage } from "../play/language";
+import { describeFailure, sentences, t } from "../play/texts";
 import { Adapter } from "./adapter";
 import { browserBookmarks, protectHistoryState } from "./bookmark";
 import { numberFormatFor } from "./currency";
 import { intercept } from "./intercept";
 import { describePots, showJackpotRules } from "./jackpot";
 import { Overlay } from "./overlay";
-import type { Settings } from "./protocol";
+import { type Settings, toLang } from "./protocol";
 import { serveReplays } from "./replay";
 
 const settings: Settings = JSON.parse(document.getElementById("settings")?.textContent ?? "");
@@ -30,11 +32,13 @@ async function start(): Promise<void> {
   if (launched.effect !== "applied") {
     const lobby = new Lobby(launched);
     lobby.stopped(launched.code);
-    return fail(explain(launched), lobby, !needsRelaunch(launched));
+    recallLanguage(launched.language);
+    return fail(describeFailure(launched), lobby, !needsRelaunch(launched));
   }
-  const { player, wallet, game, demo, money } = launched.value;
+  const { player, wallet, game, demo, money, language } = launched.value;
+  await loadLanguage(player, language);
   const lobby = new Lobby(launched.value);
-  if (page === undefined) return fail(english.no_answer, lobby, true);
+  if (page === undefined) return fail(sentences().no_answer, lobby, true);
 
   const overlay = new Overlay(lobby);
   const adapter = new Adapter(launched.value, settings, overlay, browserBookmarks(wallet.wallet, game.id), lobby);
@@ -43,13 +47,13 @@ async function start(): Promise<void> {
   history.replaceState(history.state, "", `?${queryOf(launched.value)}`);
   let reloading: Promise<never> | undefined;
   intercept(address, (path, body) => reloading ?? adapter.respond(path, body));
-  show(page);
+  show(page, () => adapter.presses.listen((event) => !overlay.owns(event)));
   // Back can restore the page from the browser's cache, with the game's autoplay still running.
   addEventListener("pageshow", ({ persisted }) => {
     if (persisted) reloading = overlay.reload();
   });
   lobby.ready();
-  adapter.followCasino(); // document.open has removed all listeners
+  void adapter.followBalance(); // document.open has removed all listeners
   const pots = new Pots(player, { currency: wallet.currency, game: game.id });
   if (!demo) void pots.follow();
   adapter.onPrize = () => void pots.follow();
@@ -61,7 +65,7 @@ function queryOf({ language, wallet, demo }: LaunchedGame): URLSearchParams {
   return new URLSearchParams({
     sessionID: "edgereel", // the token never appears in a URL
     rgs_url: address,
-    lang: language.toLowerCase().split("-")[0] || "en",
+    lang: toLang(language),
     currency: wallet.currency,
     device: matchMedia("(pointer: coarse)").matches ? "mobile" : "desktop",
     social: "false",
@@ -70,15 +74,17 @@ function queryOf({ language, wallet, demo }: LaunchedGame): URLSearchParams {
 }
 
 /** Unlike inserted elements, a written document runs its scripts in order and fires its load events. */
-function show(page: string): void {
+function show(page: string, addListeners = () => {}): void {
   document.open();
+  addListeners();
   document.write(page);
   document.close();
 }
 
 async function fail(text: string, lobby: Lobby, retryable: boolean): Promise<void> {
-  await new Overlay(lobby).ask("The game cannot start", text, retryable ? ["Try again"] : []);
-  location.reload();
+  const overlay = new Overlay(lobby);
+  await overlay.ask(t("cannotStart"), text, retryable ? [t("tryAgain")] : []);
+  await overlay.reload();
 }
 
 addEventListener("load", start, { once: true });

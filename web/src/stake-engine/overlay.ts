@@ -1,7 +1,8 @@
 // The dialogs and the status line on top of a game. A shadow root keeps them apart from the game's styles.
 
 import type { Lobby } from "@edgereel/client/game";
-import type { Screen } from "./adapter";
+import { sentences, t } from "../play/texts";
+import type { Screen } from "./dialogs";
 
 const style = `
 :host { all: initial !important; }
@@ -10,11 +11,20 @@ dialog { box-sizing: border-box; width: min(416px, 100vw - 32px); padding: 24px;
 dialog::backdrop { background: #000b; }
 h2 { margin: 0; font-size: 20px; outline: none; }
 p { margin: 8px 0 20px; white-space: pre-line; }
+h2, p, button, a, span { unicode-bidi: plaintext; }
 dialog div { display: flex; flex-wrap: wrap; gap: 12px; }
-button, a { flex: 1; padding: 10px 16px; border: 1px solid #8791a8; border-radius: 8px; background: #2b3142; color: inherit; font: inherit; text-align: center; text-decoration: none; white-space: nowrap; cursor: pointer; }
+button, a { flex: auto; padding: 10px 16px; border: 1px solid #8791a8; border-radius: 8px; background: #2b3142; color: inherit; font: inherit; text-align: center; text-decoration: none; cursor: pointer; }
 [role=status] { position: fixed; z-index: 2147483647; inset: 0 0 auto; width: fit-content; margin: auto; padding: 2px 12px; border-radius: 0 0 8px 8px; font-size: 13px; text-align: center; pointer-events: none; }
 [role=status] button { display: block; margin: auto; padding: 2px 0; border: 0; background: none; color: #ffd25e; text-decoration: underline; white-space: normal; pointer-events: auto; }
 [role=status]:empty { display: none; }`;
+
+const [probeEveryMS, probeLimitMS] = [2000, 10_000];
+
+const isPageServed = (): Promise<boolean> =>
+  fetch(location.pathname, { method: "HEAD", cache: "no-store", signal: AbortSignal.timeout(probeLimitMS) }).then(
+    ({ status }) => status < 500,
+    () => false,
+  );
 
 function element<K extends keyof HTMLElementTagNameMap>(tag: K, fields: Partial<HTMLElementTagNameMap[K]> = {}) {
   return Object.assign(document.createElement(tag), fields);
@@ -27,12 +37,12 @@ export class Overlay implements Screen {
   readonly #root = this.#host.attachShadow({ mode: "open" });
   readonly #status = element("div", { role: "status", ariaLive: "off" }); // its clock changes every second
   readonly #text = element("span");
-  readonly #pots = element("button", { title: "Jackpot rules", onclick: () => this.onPots() });
+  readonly #pots = element("button", { title: t("rules"), onclick: () => this.onPots() });
   readonly #lobby: Lobby;
 
   constructor(lobby: Lobby) {
     this.#lobby = lobby;
-    this.#host.lang = "en";
+    this.#host.lang = document.documentElement.lang;
     this.#root.append(element("style", { textContent: style }), this.#status);
     // Games listen on the window. Releases still reach them, so that no key stays held.
     for (const type of ["keydown", "keypress", "pointerdown", "mousedown", "touchstart", "click"]) {
@@ -42,6 +52,11 @@ export class Overlay implements Screen {
 
   get asking(): boolean {
     return this.#root.querySelector("dialog") !== null;
+  }
+
+  /** Reports whether an event that the window has captured is meant for the overlay. */
+  owns(event: Event): boolean {
+    return event.target === this.#host;
   }
 
   showStatus(items: string[], pots: string): void {
@@ -77,7 +92,7 @@ export class Overlay implements Screen {
       }
       const href = this.#lobby.urls[link];
       const onclick = (click: Event) => this.#lobby.follow(link, click);
-      const textContent = link === "exit" ? "Back to the lobby" : "Deposit";
+      const textContent = t(link === "exit" ? "backToLobby" : "deposit");
       if (href) row.append(element("a", { textContent, href, target: "_top", onclick }));
       dialog.append(heading, element("p", { textContent: text }), row);
       dialog.onclose = open;
@@ -88,7 +103,12 @@ export class Overlay implements Screen {
     });
   }
 
-  reload(): Promise<never> {
+  /** Waits until the page can be loaded, because the browser's error page would leave the player no way back. */
+  async reload(): Promise<never> {
+    for (let told = false; !(await isPageServed()); told = true) {
+      if (!told) void this.ask(t("loading"), sentences().unknown, []);
+      await new Promise((resolve) => setTimeout(resolve, probeEveryMS));
+    }
     location.reload();
     return new Promise(() => {});
   }

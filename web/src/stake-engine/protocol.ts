@@ -3,7 +3,7 @@
 import type { Failure, Game, GameRules, Result } from "@edgereel/client";
 import { type Currency, fractionsPerMinor, needsRelaunch, stakesOf } from "@edgereel/client/page";
 
-/** What internal/web/stakeengine writes into the page. */
+/** What internal/web/stakeengine writes into the page. Nodes also run this adapter on the pages of earlier releases. */
 export interface Settings {
   /** The path of the studio's own index.html. */
   readonly page: string;
@@ -63,6 +63,13 @@ export function errorReply(failure: Failure, message: string): Reply {
   const error = known ?? (needsRelaunch(failure) ? "ERR_IS" : "ERR_GEN");
   const status = error === "ERR_GEN" || error === "ERR_MAINTENANCE" ? 500 : 400;
   return { status, body: { error, message, effect: failure.effect, code: failure.code, detail: failure.message } };
+}
+
+/** Stake Engine sends only these languages, so a game may lack its pictures and texts for any other. */
+const languages = "ar de en es fi fr hi id ja ko pl pt ru tr vi zh".split(" ");
+
+export function toLang(tag: string): string {
+  return languages.find((lang) => lang === tag.toLowerCase().split("-")[0]) ?? "en";
 }
 
 const microsPerUnit = 1_000_000n;
