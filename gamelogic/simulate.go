@@ -118,13 +118,16 @@ func (s *Simulator) PlayInto(st *Step, out *Outcome) error {
 	return err
 }
 
+// Fuel returns the fuel of the latest call of the module. Unlike an Outcome, it also covers a refusal.
+func (s *Simulator) Fuel() int64 { return s.m.fuelUsed(s.in) }
+
 // record offers the step that was just played to the release check's sample.
 func (s *Simulator) record(st *Step, p *plan, out *Outcome, err error) {
-	step, result := &s.recorder.Step, paths.Result{WinMinor: out.WinMinor, Open: len(out.State) > 0, Failed: err != nil}
-	step.Mode, step.Action, step.Choice, step.State = p.mode, p.action, st.Choice, st.State
+	step, result := &s.recorder.Step, paths.Result{WinMinor: out.WinMinor, Failed: err != nil}
+	step.Mode, step.Action, step.Choice, step.State, step.Open = p.mode, p.action, st.Choice, st.State, len(out.State) > 0
 	step.StakeMinor, step.WonMinor, step.WonFraction, step.Fuel = st.StakeMinor, st.WonMinor, st.WonFraction, out.Fuel
-	if err != nil { // the outcome of a refusal is empty
-		step.Fuel = s.m.fuelUsed(s.in)
+	if err != nil {
+		step.Fuel = s.Fuel()
 	}
 	values, log := step.Values[:0], st.Draws.log
 	for i := range log {

@@ -167,7 +167,10 @@ func TestCheck_EarlierCheckpointKeepsOnlyTheSimulation(t *testing.T) {
 	cfg.CPUTime, cfg.Checkpoint = func() time.Duration { clock += time.Minute; return clock }, func(state []byte) { last = state }
 	want := run(t, cfg)
 
-	var saved struct{ Modes []map[string]json.RawMessage }
+	var saved struct {
+		Modes []map[string]json.RawMessage
+		Paths json.RawMessage // kept, because TestCheck_ResumesACheckpointWithoutPaths covers its absence
+	}
 	if err := json.Unmarshal(last[sha256.Size:], &saved); err != nil {
 		t.Fatal(err)
 	}

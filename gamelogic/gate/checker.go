@@ -164,6 +164,9 @@ func (c *checker) stages(ctx context.Context) error {
 	if err := c.interpreted(ctx); err != nil {
 		return err
 	}
+	if err := c.timing(ctx); err != nil {
+		return err
+	}
 	slices.SortStableFunc(c.r.Checks, func(a, b Result) int { return slices.Index(Stages(), a.Stage) - slices.Index(Stages(), b.Stage) })
 	c.repeatFailures(ctx)
 	return c.repeatLargestWins(ctx)

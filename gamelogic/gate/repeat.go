@@ -2,6 +2,7 @@ package gate
 
 import (
 	"context"
+	"slices"
 
 	"github.com/edgereel/edgereel/gamelogic/proof"
 	"github.com/edgereel/edgereel/internal/util/roundscript"
@@ -23,8 +24,8 @@ func (c *checker) repeatFailures(ctx context.Context) {
 			continue
 		}
 		left--
-		// No round leads to a fuzzed step, and one that differs between stakes or engines need not trap.
-		if result.Stage != StageFuzz && result.Name != checkLevels && result.Name != checkInterpreter {
+		// No round leads to a fuzzed step, and one that differs between stakes, engines or states need not trap.
+		if result.Stage != StageFuzz && !slices.Contains([]string{checkLevels, checkInterpreter, checkTiming}, result.Name) {
 			script = proof.FailingRound(ctx, c.game, script)
 		}
 		switch {

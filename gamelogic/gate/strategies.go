@@ -7,6 +7,7 @@ import (
 
 	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/gamelogic/internal/strategy"
+	"github.com/edgereel/edgereel/gamelogic/proof"
 )
 
 const (
@@ -41,6 +42,8 @@ type comparison struct {
 	Passed    int
 	Low, High float64
 	Secret    bool // one of those bounds relies on hidden draws
+
+	FuelGap proof.FuelGap // the widest one in the situations that were solved
 }
 
 func (x *comparison) fail(fault error) { x.Fault, x.Wrong = fault.Error(), true }

@@ -99,6 +99,7 @@ func (v *solver) solve(ctx context.Context, situations []*strategy.Situation, ma
 		return v.solve(ctx, situations[half:], maxLeaves/2, splits-1)
 	}
 	v.leaves += exact.Leaves
+	v.s.Comparison.FuelGap.Widen(exact.FuelGap)
 	costMinor := float64(v.stakeMinor) * float64(v.s.mode.CostX100) / 100
 	v.moves = v.moves.Plus(strategy.Departures(exact.Departures), 1/costMinor)
 	for i, g := range exact.Bounds {

@@ -58,6 +58,7 @@ type beliefGraph struct {
 	gains    map[*action]*big.Rat
 	beliefs  []belief // parallel to graph.positions
 	index    map[string]int
+	gap      FuelGap // the widest within the beliefs that were expanded
 }
 
 // beliefOf scales b to a sum of 1, and returns its index and its former sum.
@@ -99,6 +100,7 @@ func (g *beliefGraph) expand(ctx context.Context) error {
 		for ; at < end && ctx.Err() == nil; at++ {
 			if !g.beliefs[at].tooFine() {
 				g.addMoves(at)
+				g.compareTimes(g.beliefs[at])
 			}
 		}
 		if ctx.Err() != nil {
@@ -158,7 +160,7 @@ func (g *beliefGraph) move(b belief, accepted map[int]*action) *action {
 		led.add(to, weight)
 	}
 	for to, weight := range led {
-		move.edges, move.seen = append(move.edges, edge{to, 0, weight}), append(move.seen, seenEdge{examples[to], to, weight})
+		move.edges, move.seen = append(move.edges, edge{to, 0, weight}), append(move.seen, seenEdge{sight: examples[to], to: to, weight: weight})
 		rest.Sub(rest, weight)
 	}
 	if rest.Sign() > 0 { // the round closes, or no later move matters

@@ -21,6 +21,10 @@ type Playable struct {
 	// Strategy gives examples of the moves that reach Optimal. It is empty if the declared
 	// strategy does.
 	Strategy string
+	// FuelGap is the widest measurable one before a decision that matters, or zero. It covers all
+	// visible histories if AllTimed is set.
+	FuelGap  FuelGap
+	AllTimed bool
 }
 
 // Solved reports whether RTPOptimal and RTPWorst are exact instead of bounds.
@@ -79,6 +83,7 @@ func (w *walk) solveChoices(ctx context.Context, res *ExactResult, value []*big.
 	res.Playable = &Playable{
 		Optimal: rtp(s.best.reached), Worst: rtp(s.worst.reached), Strategy: s.describe(),
 		InformedOptimal: per(s.informedBest[0]), InformedWorst: per(s.informedWorst[0]),
+		FuelGap: s.gap, AllTimed: !slices.ContainsFunc(s.positions, func(p *position) bool { return len(p.actions) == 1 }),
 	}
 	return nil
 }

@@ -9,6 +9,9 @@ import (
 	"slices"
 	"strings"
 	"sync"
+
+	"github.com/edgereel/edgereel/gamelogic"
+	"github.com/edgereel/edgereel/gamelogic/internal/timing"
 )
 
 const (
@@ -46,6 +49,7 @@ type seenEdge struct {
 	sight
 	to     int
 	weight *big.Rat
+	work   span // unset in a beliefGraph
 }
 
 // observer counts the draw sequences that lead to each state with each presentation. It is
@@ -54,7 +58,12 @@ type observer struct {
 	matters []bool // by position: the player's moves still affect the expected win
 
 	mu     sync.Mutex
-	counts map[observation]uint64
+	counts map[observation]observed
+}
+
+type observed struct {
+	sequences uint64
+	work      span
 }
 
 type observation struct {
@@ -66,15 +75,21 @@ type observation struct {
 
 func (o *observer) wants(to int) bool { return to != closed && o.matters[to] }
 
-func (o *observer) add(a *action, k outcome, presentation []byte) error {
+func (o *observer) add(a *action, k outcome, out *gamelogic.Outcome) error {
 	if !o.wants(k.to) {
 		return nil
 	}
-	digest := sha256.Sum256(presentation)
-	key := observation{a, k, [16]byte(digest[:]), Excerpt(presentation)}
+	digest := sha256.Sum256(out.Presentation)
+	key := observation{a, k, [16]byte(digest[:]), Excerpt(out.Presentation)}
+	work := timing.Work(out.Fuel, out.DrawCount)
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if o.counts[key]++; len(o.counts) > maxSights {
+	old, known := o.counts[key]
+	if !known {
+		old.work = span{work, work}
+	}
+	o.counts[key] = observed{old.sequences + 1, span{min(old.work.least, work), max(old.work.most, work)}}
+	if len(o.counts) > maxSights {
 		return fmt.Errorf("%w: more than %d different presentations come before a decision", ErrTooLarge, maxSights)
 	}
 	return nil
@@ -92,7 +107,7 @@ func Excerpt(text []byte) string {
 // what each outcome shows. The first enumeration ignores presentations, because in most games
 // they are countless and decide nothing.
 func (w *walk) observe(ctx context.Context, matters []bool) error {
-	o := &observer{matters: matters, counts: map[observation]uint64{}}
+	o := &observer{matters: matters, counts: map[observation]observed{}}
 	var batch []*action
 	originals := map[*action]*action{}
 	for _, p := range w.positions {
@@ -115,7 +130,7 @@ func (w *walk) observe(ctx context.Context, matters []bool) error {
 	}
 	for k, n := range o.counts {
 		a, shown := originals[k.action], sight{k.presentation, k.excerpt, strings.Join(w.positions[k.to].offered, ","), k.win}
-		a.seen = append(a.seen, seenEdge{shown, k.to, k.probability(n)})
+		a.seen = append(a.seen, seenEdge{shown, k.to, k.probability(n.sequences), n.work})
 	}
 	return nil
 }

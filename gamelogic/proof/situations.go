@@ -53,6 +53,7 @@ type Solution struct {
 	DeparturesByStart [][]Departure
 	// Informed is the gain of the best play from each start for a player who could read the state.
 	Informed []float64
+	FuelGap  FuelGap // the widest one that the solver met
 }
 
 // SolveFrom is like Solve, but also describes the best play.
@@ -92,5 +93,5 @@ func SolveFrom(ctx context.Context, m *gamelogic.Module, cfg ExactConfig, situat
 		gains[i].Best, _ = s.best.bound[at].Float64()
 		gains[i].Worst, _ = s.worst.bound[at].Float64()
 	}
-	return Solution{w.size(), gains, reached, s.departures(situations, s.roots, maxFollowed), s.departuresByStart(situations), informed}, nil
+	return Solution{w.size(), gains, reached, s.departures(situations, s.roots, maxFollowed), s.departuresByStart(situations), informed, s.gap}, nil
 }

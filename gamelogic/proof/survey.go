@@ -85,7 +85,7 @@ func (x *walker) probe(a *action) error {
 	st.Draws = x.script.Step(x.values)
 	_, err := x.sim.Play(st)
 	if refusedChoice(x.w.m, st, err) {
-		a.refused = true
+		a.refused, a.refusalFuel = true, x.sim.Fuel()
 		return nil
 	}
 	if err != nil {

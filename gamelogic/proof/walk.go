@@ -20,9 +20,10 @@ const closed = -1
 
 // position is a node in the graph of a round: a state and the actions offered in it.
 type position struct {
-	state   []byte
-	offered []string
-	actions []*action
+	state    []byte
+	offered  []string
+	actions  []*action
+	refusals []refusal // see settle
 	// declared is the action that the module's own strategy picks here, as an index
 	// into actions.
 	declared int
@@ -30,13 +31,14 @@ type position struct {
 
 // action is one combination of action and choice at a position, with its outcomes.
 type action struct {
-	position int
-	name     string
-	choice   uint32
-	refused  bool   // the module rejects this choice at this position
-	leaves   uint64 // number of draw sequences, or its lowest estimate until they are enumerated
-	counts   map[outcome]uint64
-	edges    []edge // in no particular order
+	position    int
+	name        string
+	choice      uint32
+	refused     bool // the module rejects this choice at this position
+	refusalFuel int64
+	leaves      uint64 // number of draw sequences, or its lowest estimate until they are enumerated
+	counts      map[outcome]uint64
+	edges       []edge // in no particular order
 
 	hasChoices bool
 	seen       []seenEdge // the outcomes after which the player's moves matter; see walk.observe
@@ -273,7 +275,7 @@ func (c crew) close() {
 	}
 }
 
-// settle runs after the enumeration. It removes the choices that the module rejected,
+// settle runs after the enumeration. It sets aside the choices that the module rejected,
 // and records which action the module's strategy picks in each state.
 func (w *walk) settle(ctx context.Context) error {
 	sim, err := w.m.NewSimulator(ctx)
@@ -282,6 +284,11 @@ func (w *walk) settle(ctx context.Context) error {
 	}
 	defer sim.Close()
 	for _, p := range w.positions {
+		for _, a := range p.actions {
+			if a.refused {
+				p.refusals = append(p.refusals, refusal{a.name, a.choice, a.refusalFuel})
+			}
+		}
 		p.actions = slices.DeleteFunc(p.actions, func(a *action) bool { return a.refused })
 		if len(p.actions) == 0 {
 			return fmt.Errorf("%w: the module accepts none of the actions %q that it offers in state %x", ErrEndless, p.offered, p.state)

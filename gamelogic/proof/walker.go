@@ -116,7 +116,7 @@ func (x *walker) count(a *action, log []gamelogic.Draw) error {
 	}
 	x.run++
 	if o := x.w.observer; o != nil {
-		return o.add(a, k, out.Presentation)
+		return o.add(a, k, out)
 	}
 	return nil
 }
