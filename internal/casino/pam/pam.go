@@ -5,7 +5,6 @@ package pam
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"strings"
 	"time"
 
@@ -64,16 +63,6 @@ func CodeOf(err error) Code {
 		return refusal.Code
 	}
 	return ""
-}
-
-var currencyPattern = regexp.MustCompile(`^[A-Z]{3}$`)
-
-// CheckCurrency returns an error if the protocol cannot express amounts in a currency.
-func CheckCurrency(c wallet.Currency) error {
-	if !currencyPattern.MatchString(c.Code) || c.Exponent > decimals {
-		return fmt.Errorf("a seamless wallet cannot use %s: its protocol needs a code of three letters and at most %d decimals", c.Code, decimals)
-	}
-	return nil
 }
 
 // CheckLogin returns an error if the protocol cannot carry a player id, a token or a game id.

@@ -37,6 +37,9 @@ func TestAmounts(t *testing.T) {
 		{"-0.05", 2, -5, true},
 		{"92233720368547758.07", 2, math.MaxInt64, true},
 		{"0.000001", 6, 1, true},
+		{"1e-8", 8, 1, true},
+		{"1.2345678899999999", 8, 123456789, true},
+		{"92233720368.54775807", 8, math.MaxInt64, true},
 	} {
 		if minor, exact, err := pam.ParseAmount(c.text, c.exponent); minor != c.minor || exact != c.exact || err != nil {
 			t.Errorf("%s is read as %d, %t, %v", c.text, minor, exact, err)
@@ -55,8 +58,7 @@ func TestAmounts(t *testing.T) {
 func TestChecks(t *testing.T) {
 	for name, err := range map[string]error{
 		"plain http": pam.CheckURL("http://wallet.example"), "a password": pam.CheckURL("https://a:b@wallet.example"),
-		"a query": pam.CheckURL("https://wallet.example?x"), "eight decimals": pam.CheckCurrency(wallet.Currency{Code: "BTC", Exponent: 8}),
-		"four letters": pam.CheckCurrency(wallet.Currency{Code: "USDT", Exponent: 2}), "dots": pam.CheckLogin("..", "t", "g"),
+		"a query": pam.CheckURL("https://wallet.example?x"), "dots": pam.CheckLogin("..", "t", "g"),
 		"a line break": pam.CheckLogin("p", "t\r\nX: y", "g"), "a long player": pam.CheckLogin(strings.Repeat("p", 41), "t", "g"),
 	} {
 		if err == nil {

@@ -15,8 +15,8 @@ import (
 var (
 	// writtenAmount finds the digits between any signs, parentheses and currency symbols. The id
 	// gives the direction, and casinos disagree about which one is negative.
-	writtenAmount = regexp.MustCompile(`^(?:[-+−(\p{Sc}\p{Zs}]|[A-Z]{3}|[A-Z]{1,2}\$)*([.,]?\d(?:[\d.,'’\p{Zs}]*\d)?)(?:[-)\p{Sc}\p{Zs}]|[A-Z]{3})*$`)
-	currencyCode  = regexp.MustCompile(`[A-Z]{3}`)
+	writtenAmount = regexp.MustCompile(`^(?:[-+−(\p{Sc}\p{Zs}]|[A-Z]{3,}|[A-Z]{1,2}\$)*([.,]?\d(?:[\d.,'’\p{Zs}]*\d)?)(?:[-)\p{Sc}\p{Zs}]|[A-Z]{3,})*$`)
+	currencyCode  = regexp.MustCompile(`[A-Z]{3,}`)
 	groupSpace    = regexp.MustCompile(`['’\p{Zs}]`)
 	// numberWith matches the numbers that are valid with each decimal mark.
 	numberWith = map[string]*regexp.Regexp{
@@ -27,18 +27,19 @@ var (
 
 // readAmount returns a row's amount as it is written, and sets the row's unit.
 func (f *File) readAmount(h *header, cells []string, row *Row) (string, error) {
+	written := func(role string) string { return withoutOddCode(h.cell(cells, role), row.Currency) }
 	if h.has(roleAmount) {
 		row.inMinor = h.inMinor(roleAmount)
-		return h.cell(cells, roleAmount), nil
+		return written(roleAmount), nil
 	}
 	side, other := roleDebit, roleCredit
-	if isNoAmount(h.cell(cells, side)) {
+	if isNoAmount(written(side)) {
 		side, other = other, side
 	}
 	switch {
-	case isNoAmount(h.cell(cells, side)):
+	case isNoAmount(written(side)):
 		return "0", nil
-	case !isNoAmount(h.cell(cells, other)):
+	case !isNoAmount(written(other)):
 		return "", errors.New("it has both a debit and a credit: export one row for each transaction, or pass --column amount=HEADING")
 	case row.Kind != wallet.ItemCancel: // which may be a negative bet
 		betSide := side
@@ -50,7 +51,16 @@ func (f *File) readAmount(h *header, cells []string, row *Row) (string, error) {
 		}
 	}
 	row.inMinor = h.inMinor(side)
-	return h.cell(cells, side), nil
+	return written(side), nil
+}
+
+// withoutOddCode removes the row's currency from an amount if [writtenAmount] would not recognize
+// that code, because it has a digit or only two letters.
+func withoutOddCode(text, code string) string {
+	if currencyCode.FindString(code) == code || !wallet.ValidCurrencyCode(code) {
+		return text
+	}
+	return strings.TrimSpace(strings.Replace(text, code, "", 1))
 }
 
 func isNoAmount(text string) bool {

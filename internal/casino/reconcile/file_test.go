@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/edgereel/edgereel/wallet"
 )
 
 func TestReadFile_UsesRoundAndTypeBesideTheCasinosOwnID(t *testing.T) {
@@ -34,6 +36,7 @@ func TestReadFile_StopsWithTheFlag(t *testing.T) {
 		"id,amount,type\n@-win,1,rollback\n":                             "--column type=",
 		"id,debit,credit\n@-win,1,2\n":                                   "--column amount=",
 		"id,debit,credit\n@-bet,1,\n@-win,2,\n":                          "wrong direction",
+		"id,amount,currency\n@-win,1.00 USDT,USD\n":                      "--column currency=",
 		"id,amount,currency\n@-win,1.00 USD,EUR\n":                       "--column currency=",
 	} {
 		if _, err := ReadFile(strings.NewReader(withRound(text)), Format{}); err == nil || !strings.Contains(err.Error(), want) {
@@ -106,6 +109,28 @@ func TestReadFile_KeepsAGuessedColumnThatShowsAFailure(t *testing.T) {
 		text := withRound("id,amount," + c.heading + "\n@-bet,1," + c.bet + "\n@-win,1," + c.win + "\n")
 		if _, err := ReadFile(strings.NewReader(text), Format{}); (err != nil) != c.stops {
 			t.Errorf("%v: got %v", c, err)
+		}
+	}
+}
+
+func TestReadFile_ReadsAmountsOfAddedCurrencies(t *testing.T) {
+	for cells, want := range map[string]struct {
+		currency wallet.Currency
+		minor    int64
+	}{
+		"0.00000101,BTC":        {wallet.Currency{Code: "BTC", Exponent: 8}, 101},
+		"12.50 USDT,":           {wallet.Currency{Code: "USDT", Exponent: 2}, 1250},
+		"DOGE 12.34567891,doge": {wallet.Currency{Code: "DOGE", Exponent: 8}, 1234567891},
+		"12.50 SC,SC":           {wallet.Currency{Code: "SC", Exponent: 2}, 1250},
+		"USD1 2.50,USD1":        {wallet.Currency{Code: "USD1", Exponent: 2}, 250},
+		"USD1 200.50,USD":       {wallet.Currency{Code: "USD", Exponent: 2}, 120050},
+	} {
+		file, err := ReadFile(strings.NewReader(withRound("id,amount,currency\n@-win,"+cells)), Format{})
+		if err != nil {
+			t.Fatalf("%s: %v", cells, err)
+		}
+		if minor, err := file.Rows[0].minor(want.currency); err != nil || minor != want.minor || file.Rows[0].Currency != want.currency.Code {
+			t.Errorf("%s is read as %d %s, %v", cells, minor, file.Rows[0].Currency, err)
 		}
 	}
 }

@@ -29,7 +29,7 @@ var (
 	// wholeNumber allows the separators and the zero decimals of a formatted cell.
 	wholeNumber = regexp.MustCompile(`^([-−]?)(\d+|\d{1,3}(?:[,.'’\pZ]\d{3})+)(?:[.,]00?)?$`)
 	// undoneRow matches the wallet and the currency of a row that another row's cell has swallowed.
-	undoneRow = regexp.MustCompile(`\n.*[0-9a-f]{32}"?[,;\t|]"?[A-Z]{3}`)
+	undoneRow = regexp.MustCompile(`\n.*[0-9a-f]{32}"?[,;\t|]"?[A-Z][A-Z0-9]`)
 )
 
 // ReadUndone reads undone-cash.csv, also after a spreadsheet has sorted and saved it. It returns

@@ -7,6 +7,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
+	"errors"
 	"fmt"
 	"time"
 
@@ -30,7 +31,7 @@ type Config struct {
 	PromoTypes bool
 }
 
-// Currency returns the currency with a code. decimals may be nil for one of ISO 4217.
+// Currency returns the currency with a code, if a brand can have it. decimals may be nil for one of ISO 4217.
 func Currency(code string, decimals *uint8) (wallet.Currency, error) {
 	currency, known := wallet.LookUpCurrency(code)
 	if decimals != nil {
@@ -38,7 +39,12 @@ func Currency(code string, decimals *uint8) (wallet.Currency, error) {
 	} else if !known {
 		return currency, fmt.Errorf("%.20q is not an ISO 4217 currency: check --currency, or pass --decimals", code)
 	}
-	return currency, pam.CheckCurrency(currency)
+	own := wallet.OperatorCurrency{Currency: currency, MinStakeMinor: 1, MaxStakeMinor: 1}
+	brand := wallet.Operator{Operator: "test", Settings: &wallet.OperatorSettings{Revision: 1, Currencies: []wallet.OperatorCurrency{own}}}
+	if refusal, refused := errors.AsType[*wallet.Refusal](brand.Check()); refused {
+		return currency, errors.New(refusal.Detail)
+	}
+	return currency, nil
 }
 
 // roundPrefix starts the id of every test round.

@@ -215,3 +215,26 @@ func TestRun_SaysWhatItDidNotTest(t *testing.T) {
 		t.Errorf("got %+v, %v, want three untested checks", found, err)
 	}
 }
+
+func TestRun_NeedsAllDecimalsOfACoin(t *testing.T) {
+	coin, err := Currency("DOGE", new(uint8(8)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for kept, wantFailure := range map[int]bool{8: false, 6: true} {
+		books := sandbox.New(testKey)
+		handler := withFault(books, func(c *call) { c.Cash = c.Cash[:min(len(c.Cash), strings.Index(string(c.Cash), ".")+1+kept)] })
+		found, err := Run(t.Context(), Config{
+			Wallet: pam.Config{URL: "http://localhost", Key: testKey, Transport: sandbox.InProcess{Handler: handler}},
+			Player: pam.Player{ID: "anna", Token: books.Deposit("anna", coin, 123_456_789), Currency: coin}, Game: "harbor-lines", StakeMinor: 101,
+		})
+		if err != nil || slices.ContainsFunc(found, func(f Result) bool { return f.State == Failed }) != wantFailure {
+			t.Errorf("a wallet that keeps %d decimals gets %+v, %v", kept, found, err)
+		}
+	}
+	for code, decimals := range map[string]uint8{"ETH": 18, "<B>": 2, "EUR": 3} {
+		if _, err := Currency(code, &decimals); err == nil {
+			t.Errorf("%s is accepted with %d decimals", code, decimals)
+		}
+	}
+}

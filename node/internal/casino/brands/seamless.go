@@ -3,9 +3,10 @@ package brands
 import (
 	"context"
 	"errors"
+	"regexp"
+	"slices"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/internal/casino/pam"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -18,8 +19,7 @@ func (s *Store) IsSeamless(ctx context.Context, operator string, expected bool) 
 	return s.Registered(operator).Seamless()
 }
 
-// setSeamless makes a new operator seamless, or lets this cluster call its wallet. It must run
-// after the currencies are set.
+// setSeamless makes a new operator seamless, or lets this cluster call its wallet.
 func (s *Store) setSeamless(o *wallet.Operator, req *edgereelv1.SetBrandRequest) error {
 	switch {
 	case req.GetSeamless() && !req.GetCreate():
@@ -31,13 +31,21 @@ func (s *Store) setSeamless(o *wallet.Operator, req *edgereelv1.SetBrandRequest)
 			"if it has replaced the original, first run `edgereel round reveal --promoted-copy`")
 	case req.GetResumeOutbox(), req.GetSeamless() && !o.Seamless():
 		o.Settings.SeamlessCluster = s.Cluster
-	case !o.Seamless():
-		return nil
-	}
-	for _, c := range o.Currencies() {
-		if err := pam.CheckCurrency(c.Currency); err != nil {
-			return err
-		}
 	}
 	return nil
+}
+
+// anyCurrencyVersion is the first ledger version that no node of v0.7.0 can follow.
+const anyCurrencyVersion = 11
+
+var threeLetters = regexp.MustCompile(`^[A-Z]{3}$`)
+
+// versionOfCurrencies returns the ledger version that a seamless operator's currencies need, or 0. Nodes
+// up to v0.7.0 read no balance with over six decimals, and refuse to change an operator with another form of code.
+func versionOfCurrencies(o *wallet.Operator) uint8 {
+	isNew := func(c wallet.OperatorCurrency) bool { return c.Exponent > 6 || !threeLetters.MatchString(c.Code) }
+	if o.Seamless() && slices.ContainsFunc(o.Currencies(), isNew) {
+		return anyCurrencyVersion
+	}
+	return 0
 }

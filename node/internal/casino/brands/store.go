@@ -186,9 +186,9 @@ func (s *Store) AtLedger7() bool {
 	return s != nil && (s.LedgerVersion == nil || s.LedgerVersion() >= 7)
 }
 
-// checkVersion refuses a profile that some voter could not decode.
+// checkVersion refuses a profile that some voter could not decode or serve.
 func (s *Store) checkVersion(profile *wallet.Operator) error {
-	needed := wallet.VersionOf(profile)
+	needed := max(wallet.VersionOf(profile), versionOfCurrencies(profile))
 	if !s.Registry.State().CanStore(profile) || needed > 6 && s.LedgerVersion != nil && s.LedgerVersion() < needed {
 		return api.Refuse("not_activated", "these settings need ledger version %d", needed)
 	}
