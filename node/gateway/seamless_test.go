@@ -8,7 +8,11 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/node/gateway"
+	"github.com/edgereel/edgereel/node/internal/casino/brands"
 	"github.com/edgereel/edgereel/node/leader"
+	"github.com/edgereel/edgereel/node/registry"
+	"github.com/edgereel/edgereel/wallet"
 )
 
 // fixedStatement is a shard that responds to every call with the same statement.
@@ -38,5 +42,33 @@ func TestWatchWallet_SeamlessBehindAnEdge(t *testing.T) {
 	_, text := d.post(t, "LobbyService/WatchWallet", d.player(t), `{"wallet":"`+euWallet+`","afterSeq":"2"}`)
 	if !strings.Contains(text, `"-70"`) || !strings.Contains(text, `"930"`) {
 		t.Errorf("the player sees %s", text)
+	}
+}
+
+// seamlessRegistry has only the seamless operator acme.
+type seamlessRegistry struct{ emptyRegistry }
+
+func (seamlessRegistry) State() *registry.State {
+	profile := wallet.EncodeOp(&wallet.Operator{Operator: "acme", Settings: &wallet.OperatorSettings{Revision: 1, SeamlessCluster: "test"}})
+	state, _ := registry.NewState().Apply(&registry.Op{Version: int(registry.SupportedRules()), ID: "1", Person: "ann", Found: &registry.Found{}})
+	state, _ = state.Apply(&registry.Op{Version: int(registry.SupportedRules()), ID: "2", Person: "ann", PutOperator: &registry.PutOperator{Profile: profile, Summary: "created"}})
+	return state
+}
+
+// A leader of v0.7.0 says never_seen without searching the rounds, and sets no casino_round.
+func TestLookUpTransaction_DoubtsAnOlderLeader(t *testing.T) {
+	round := strings.Repeat("5f", 16)
+	for _, test := range []struct {
+		registry          brands.Registry
+		casinoRound, want string
+	}{{seamlessRegistry{}, "", "UNKNOWN"}, {seamlessRegistry{}, round, "NEVER_SEEN"}, {emptyRegistry{}, "", "NEVER_SEEN"}} {
+		d := newDoor(t, func(cfg *gateway.Config) { cfg.Brands = &brands.Store{Registry: test.registry} })
+		d.shards.answer = func(res proto.Message) error {
+			proto.Merge(res, &edgereelv1.LookUpTransactionResponse{State: edgereelv1.TransactionState_TRANSACTION_STATE_NEVER_SEEN, CasinoRound: test.casinoRound})
+			return nil
+		}
+		if _, text := d.post(t, "OperatorService/LookUpTransaction", d.operator(t), `{"wallet":"`+euWallet+`","transactionId":"`+round+`-win"}`); !strings.Contains(text, test.want) {
+			t.Errorf("%+v: got %s", test, text)
+		}
 	}
 }

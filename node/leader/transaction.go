@@ -7,6 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/internal/casino/pam"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -28,6 +29,9 @@ func (s *Service) describeTransaction(ctx context.Context, call *Call, req *edge
 		return nil, err
 	}
 	v := found.View
+	if id, ok := pam.ParseID(req.GetTransactionId()); ok && v.Seamless {
+		return s.describeCasinoTransaction(ctx, call, v.Wallet, id, req.GetCursor())
+	}
 	var t wallet.Transaction
 	check := s.checkKeys(&wallet.Deposit{Cash: wallet.Cash{Operator: v.Operator, Wallet: v.Wallet, TransactionID: req.GetTransactionId()}})
 	s.cfg.Group.View(func(sh *wallet.Shard) {
@@ -72,7 +76,7 @@ func (s *Service) describeTransaction(ctx context.Context, call *Call, req *edge
 }
 
 // mostSearched limits how many journal records are searched for a transaction ID that
-// is too old to be in memory.
+// is too old to be in memory, or that a casino was sent.
 const mostSearched = 2000
 
 // searchTransaction searches the journal for a transaction whose ID is too old to be

@@ -153,6 +153,12 @@ test("the console shows refused wins, and two approvers settle one", async (t) =
   await audit(lee, "seamless-wallet");
   await rows(lee, "Rounds").first().getByRole("link").click();
   await lee.locator(".facts").getByText(casinoRound).waitFor();
+  for (const id of [casinoRound, `${casinoRound}-win`]) {
+    await search(lee, `${"5f".repeat(16)}-bet`);
+    await sees(lee, "search for the player");
+    await search(lee, id);
+    await lee.locator(".facts").getByText(casinoRound).waitFor();
+  }
 
   const carla = await consoleAs(t, "DEMO");
   await carla.waitForLoadState("networkidle");

@@ -93,6 +93,10 @@ const (
 	// It was applied or cancelled before the retention period for IDs, and no record of it
 	// was found.
 	TransactionState_TRANSACTION_STATE_EXPIRED TransactionState = 5
+	// A seamless wallet's bet has not been decided yet, or the round of a win is still open.
+	TransactionState_TRANSACTION_STATE_PENDING TransactionState = 6
+	// The search for a seamless wallet's transaction is incomplete. Continue it if there is a next_cursor.
+	TransactionState_TRANSACTION_STATE_UNKNOWN TransactionState = 7
 )
 
 // Enum value maps for TransactionState.
@@ -104,6 +108,8 @@ var (
 		3: "TRANSACTION_STATE_REVERSED",
 		4: "TRANSACTION_STATE_CANCELLED",
 		5: "TRANSACTION_STATE_EXPIRED",
+		6: "TRANSACTION_STATE_PENDING",
+		7: "TRANSACTION_STATE_UNKNOWN",
 	}
 	TransactionState_value = map[string]int32{
 		"TRANSACTION_STATE_UNSPECIFIED": 0,
@@ -112,6 +118,8 @@ var (
 		"TRANSACTION_STATE_REVERSED":    3,
 		"TRANSACTION_STATE_CANCELLED":   4,
 		"TRANSACTION_STATE_EXPIRED":     5,
+		"TRANSACTION_STATE_PENDING":     6,
+		"TRANSACTION_STATE_UNKNOWN":     7,
 	}
 )
 
@@ -2508,9 +2516,12 @@ func (x *BlockedWallet) GetSessionsEnded() uint32 {
 }
 
 type LookUpTransactionRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Wallet        string                 `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
-	TransactionId string                 `protobuf:"bytes,2,opt,name=transaction_id,json=transactionId,proto3" json:"transaction_id,omitempty"`
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Wallet string                 `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
+	// For a seamless wallet, a transaction id or a round id that the casino was sent.
+	TransactionId string `protobuf:"bytes,2,opt,name=transaction_id,json=transactionId,proto3" json:"transaction_id,omitempty"`
+	// The next_cursor of the previous response.
+	Cursor        string `protobuf:"bytes,3,opt,name=cursor,proto3" json:"cursor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2559,6 +2570,13 @@ func (x *LookUpTransactionRequest) GetTransactionId() string {
 	return ""
 }
 
+func (x *LookUpTransactionRequest) GetCursor() string {
+	if x != nil {
+		return x.Cursor
+	}
+	return ""
+}
+
 type LookUpTransactionResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	State TransactionState       `protobuf:"varint,1,opt,name=state,proto3,enum=edgereel.v1.TransactionState" json:"state,omitempty"`
@@ -2577,7 +2595,11 @@ type LookUpTransactionResponse struct {
 	Position *Position `protobuf:"bytes,8,opt,name=position,proto3" json:"position,omitempty"`
 	// Whether the state is NEVER_SEEN because a restore has undone the payment. Repeating the
 	// original call books it again.
-	Undone        bool `protobuf:"varint,9,opt,name=undone,proto3" json:"undone,omitempty"`
+	Undone bool `protobuf:"varint,9,opt,name=undone,proto3" json:"undone,omitempty"`
+	// Set if the id has the form of those that a seamless wallet's casino is sent.
+	CasinoRound string `protobuf:"bytes,10,opt,name=casino_round,json=casinoRound,proto3" json:"casino_round,omitempty"`
+	// Set if the state is UNKNOWN because the wallet has older operations. Pass it as cursor to search them.
+	NextCursor    string `protobuf:"bytes,11,opt,name=next_cursor,json=nextCursor,proto3" json:"next_cursor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2673,6 +2695,20 @@ func (x *LookUpTransactionResponse) GetUndone() bool {
 		return x.Undone
 	}
 	return false
+}
+
+func (x *LookUpTransactionResponse) GetCasinoRound() string {
+	if x != nil {
+		return x.CasinoRound
+	}
+	return ""
+}
+
+func (x *LookUpTransactionResponse) GetNextCursor() string {
+	if x != nil {
+		return x.NextCursor
+	}
+	return ""
 }
 
 type GetStatementRequest struct {
@@ -3598,10 +3634,11 @@ const file_edgereel_v1_operator_proto_rawDesc = "" +
 	"\x06wallet\x18\x01 \x01(\v2\x13.edgereel.v1.WalletR\x06wallet\x121\n" +
 	"\bposition\x18\x02 \x01(\v2\x15.edgereel.v1.PositionR\bposition\x12.\n" +
 	"\x05block\x18\x03 \x01(\v2\x18.edgereel.v1.PlayerBlockR\x05block\x12%\n" +
-	"\x0esessions_ended\x18\x04 \x01(\rR\rsessionsEnded\"Y\n" +
+	"\x0esessions_ended\x18\x04 \x01(\rR\rsessionsEnded\"q\n" +
 	"\x18LookUpTransactionRequest\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12%\n" +
-	"\x0etransaction_id\x18\x02 \x01(\tR\rtransactionId\"\xfb\x02\n" +
+	"\x0etransaction_id\x18\x02 \x01(\tR\rtransactionId\x12\x16\n" +
+	"\x06cursor\x18\x03 \x01(\tR\x06cursor\"\xbf\x03\n" +
 	"\x19LookUpTransactionResponse\x123\n" +
 	"\x05state\x18\x01 \x01(\x0e2\x1d.edgereel.v1.TransactionStateR\x05state\x12\x18\n" +
 	"\ameaning\x18\x02 \x01(\tR\ameaning\x12\x16\n" +
@@ -3611,7 +3648,11 @@ const file_edgereel_v1_operator_proto_rawDesc = "" +
 	"\vtransaction\x18\x06 \x01(\v2\x1a.edgereel.v1.StatementLineR\vtransaction\x126\n" +
 	"\breversal\x18\a \x01(\v2\x1a.edgereel.v1.StatementLineR\breversal\x121\n" +
 	"\bposition\x18\b \x01(\v2\x15.edgereel.v1.PositionR\bposition\x12\x16\n" +
-	"\x06undone\x18\t \x01(\bR\x06undone\"\xac\x01\n" +
+	"\x06undone\x18\t \x01(\bR\x06undone\x12!\n" +
+	"\fcasino_round\x18\n" +
+	" \x01(\tR\vcasinoRound\x12\x1f\n" +
+	"\vnext_cursor\x18\v \x01(\tR\n" +
+	"nextCursor\"\xac\x01\n" +
 	"\x13GetStatementRequest\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x17\n" +
 	"\afrom_ms\x18\x02 \x01(\x03R\x06fromMs\x12\x13\n" +
@@ -3692,14 +3733,16 @@ const file_edgereel_v1_operator_proto_rawDesc = "" +
 	"\x16RESOLUTION_UNSPECIFIED\x10\x00\x12\x15\n" +
 	"\x11RESOLUTION_REFUND\x10\x01\x12\x1d\n" +
 	"\x19RESOLUTION_PAY_WIN_SO_FAR\x10\x02\x12\x16\n" +
-	"\x12RESOLUTION_PLAY_ON\x10\x03*\xd6\x01\n" +
+	"\x12RESOLUTION_PLAY_ON\x10\x03*\x94\x02\n" +
 	"\x10TransactionState\x12!\n" +
 	"\x1dTRANSACTION_STATE_UNSPECIFIED\x10\x00\x12 \n" +
 	"\x1cTRANSACTION_STATE_NEVER_SEEN\x10\x01\x12\x1d\n" +
 	"\x19TRANSACTION_STATE_APPLIED\x10\x02\x12\x1e\n" +
 	"\x1aTRANSACTION_STATE_REVERSED\x10\x03\x12\x1f\n" +
 	"\x1bTRANSACTION_STATE_CANCELLED\x10\x04\x12\x1d\n" +
-	"\x19TRANSACTION_STATE_EXPIRED\x10\x052\x9b\f\n" +
+	"\x19TRANSACTION_STATE_EXPIRED\x10\x05\x12\x1d\n" +
+	"\x19TRANSACTION_STATE_PENDING\x10\x06\x12\x1d\n" +
+	"\x19TRANSACTION_STATE_UNKNOWN\x10\a2\x9b\f\n" +
 	"\x0fOperatorService\x12M\n" +
 	"\n" +
 	"OpenWallet\x12\x1e.edgereel.v1.OpenWalletRequest\x1a\x1f.edgereel.v1.OpenWalletResponse\x12Z\n" +

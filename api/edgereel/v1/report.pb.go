@@ -2433,7 +2433,8 @@ func (x *ListRoundsResponse) GetNextPageToken() string {
 
 type GetRoundRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	Round string                 `protobuf:"bytes,1,opt,name=round,proto3" json:"round,omitempty"`
+	// A round's id, or an id that a seamless casino was sent for the round, its bet or its win.
+	Round string `protobuf:"bytes,1,opt,name=round,proto3" json:"round,omitempty"`
 	// A response has at most 100 steps.
 	PageToken     string `protobuf:"bytes,2,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
 	unknownFields protoimpl.UnknownFields

@@ -7,6 +7,7 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/internal/analytics/sqlstore"
+	"github.com/edgereel/edgereel/internal/casino/pam"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -111,10 +112,14 @@ func (s *Service) ListRounds(ctx context.Context, req *edgereelv1.ListRoundsRequ
 
 // GetRound implements ReportService.
 func (s *Service) GetRound(ctx context.Context, req *edgereelv1.GetRoundRequest) (*edgereelv1.GetRoundResponse, error) {
-	if _, err := wallet.ParseRef(req.GetRound()); err != nil {
+	atCasino, sentToCasino := pam.ParseID(req.GetRound())
+	if _, err := wallet.ParseRef(req.GetRound()); err != nil && !sentToCasino {
 		return nil, api.Refuse("invalid", "%s", err)
 	}
 	return serve(ctx, s, req, query{}, func(v *sqlstore.View, f sqlstore.Filter) (*edgereelv1.GetRoundResponse, error) {
+		if sentToCasino {
+			return v.CasinoRound(ctx, f, atCasino.Bet.String(), req.GetPageToken())
+		}
 		return v.Round(ctx, f, req.GetRound(), req.GetPageToken())
 	})
 }

@@ -81,4 +81,16 @@ CREATE TABLE IF NOT EXISTS jackpot_cursors (
     compared BIGINT NOT NULL
 );
 
+-- The ids by which casinos know seamless rounds. seq, time_ms and day are those of the round's opening. A
+-- service up to v0.7.0 does not rewind this table, so a row counts only if its round has that opening.
+CREATE TABLE IF NOT EXISTS casino_rounds (
+    casino_round TEXT PRIMARY KEY,
+    shard BIGINT NOT NULL,
+    seq BIGINT NOT NULL,
+    time_ms BIGINT NOT NULL,
+    day TEXT NOT NULL,
+    round TEXT NOT NULL
+);
+CREATE INDEX IF NOT EXISTS casino_rounds_by_position ON casino_rounds (shard, seq);
+
 CREATE TABLE IF NOT EXISTS added_columns (name TEXT PRIMARY KEY);

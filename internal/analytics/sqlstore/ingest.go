@@ -18,6 +18,7 @@ type changes struct {
 	steps        []step
 	transactions []transaction
 	prizes       []prize
+	casinoRounds [][]any
 	// openBefore and openAfter have the steps' rounds that are open before the first step and after the last.
 	openBefore, openAfter []round
 }
@@ -80,6 +81,9 @@ func (s *Store) ingest(ctx context.Context, tx dbTx, shard int64, events []*edge
 	if err := insertRows(ctx, tx, "jackpot_prizes", prizeColumns, c.prizes); err != nil {
 		return err
 	}
+	if err := insertCasinoRounds(ctx, tx, c.casinoRounds); err != nil {
+		return err
+	}
 	if err := noteSeamless(ctx, tx, events); err != nil {
 		return err
 	}
@@ -125,7 +129,9 @@ func (c *changes) addStep(open map[string]round, e *edgereelv1.FeedEvent, op ope
 		if !played && !e.GetClosesRound() {
 			return // such as an incident on the first step, which opens no round
 		}
-		r = newRound(e)
+		if r = newRound(e); e.GetCasinoRound() != "" {
+			c.casinoRounds = append(c.casinoRounds, []any{storable(e.GetCasinoRound()), op.shard, op.seq, op.timeMS, op.day, r.id})
+		}
 	}
 	r.operation, r.resolution = op, ""
 	if played {

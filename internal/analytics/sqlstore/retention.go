@@ -3,6 +3,7 @@ package sqlstore
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 )
 
@@ -22,7 +23,7 @@ func (s *Store) prune(ctx context.Context) (deleted bool, _ error) {
 	if err != nil || month == "" {
 		return false, err
 	}
-	for _, table := range detailTables {
+	for _, table := range append(slices.Clone(detailTables), "casino_rounds") {
 		err := s.db.write(ctx, func(tx dbTx) (err error) {
 			if deleted, err = dropPartition(ctx, tx, table, month); err == nil && !deleted {
 				deleted, err = deleteOldest(ctx, tx, table, firstDayOf(month))

@@ -109,6 +109,7 @@ func (l lostRange) undo(ctx context.Context, tx dbTx, watermarkMS int64) (err er
 func (l lostRange) forgetProgress(ctx context.Context, tx dbTx) error {
 	for _, statement := range []string{
 		"DELETE FROM seamless_operators WHERE shard = $1 AND seq > $2",
+		"DELETE FROM casino_rounds WHERE shard = $1 AND seq > $2",
 		"DELETE FROM shard_time_zones WHERE shard = $1 AND seq > $2",
 		"DELETE FROM guessed_time_zones WHERE shard = $1 AND seq > $2",
 		"DELETE FROM gaps WHERE shard = $1 AND first_seq > $2",

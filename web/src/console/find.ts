@@ -55,3 +55,19 @@ export async function findTransactions(api: Api, text: string): Promise<Match[]>
   });
   return (await Promise.all(found)).flat();
 }
+
+/** Matches the id that a seamless casino is sent for a round or for one of its transactions. */
+export const casinoID = /^\s*[0-9a-f]{32}(-(bet|win|cancel))?\s*$/i;
+
+export async function findCasinoRound(api: Api, text: string): Promise<Match[]> {
+  if (!casinoID.test(text)) return [];
+  try {
+    const { round } = await api.any("ReportService/GetRound", { round: text.trim() });
+    const detail = `${round.operator}: ${round.game}, ${moment(round.openedAtMs)} UTC`;
+    return [{ kind: "Casino round", id: text.trim(), detail, link: roundLink(round.round) }];
+  } catch (error) {
+    // An analytics service up to v0.7.0 calls such an id invalid.
+    if (error instanceof Refusal && ["unknown_round", "invalid"].includes(error.code)) return [];
+    throw error;
+  }
+}

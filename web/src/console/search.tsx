@@ -2,12 +2,15 @@ import { useEffect } from "preact/hooks";
 import { Table } from "../common/parts";
 import { usePoll } from "../common/poll";
 import type { Api } from "./api";
-import { findPlayer, findTransactions, findWalletOrRound } from "./find";
+import { casinoID, findCasinoRound, findPlayer, findTransactions, findWalletOrRound } from "./find";
 import { Missing } from "./missing";
 import { linkTo, walletLink } from "./route";
 
 const label = "Player, wallet, round or transaction id";
 const refreshMS = 5000;
+const usualAdvice = "Enter the whole id, in its exact case.";
+const casinoAdvice =
+  "If a casino was sent it, the reports may lack it although the round was played: search for the player, whose ledger entries have every casino round.";
 
 export function SearchBox({ api, text }: { api: Api; text: string }) {
   const submit = (event: SubmitEvent) => {
@@ -40,7 +43,9 @@ export function SearchBox({ api, text }: { api: Api; text: string }) {
 export function SearchResults({ api, text }: { api: Api; text: string }) {
   const players = usePoll(text, refreshMS, () => findPlayer(api, text));
   const wallets = usePoll(text, refreshMS, () => findWalletOrRound(api, text));
-  const transactions = usePoll(text, refreshMS, () => findTransactions(api, text));
+  const transactions = usePoll(text, refreshMS, async () =>
+    (await Promise.all([findTransactions(api, text), findCasinoRound(api, text)])).flat(),
+  );
   const lookups = [players, wallets, transactions];
   const matches = lookups.flatMap(({ value }) => value ?? []);
   const finished = lookups.every(({ value, error }) => value || error);
@@ -59,7 +64,7 @@ export function SearchResults({ api, text }: { api: Api; text: string }) {
         head={["Kind", "Id", "Details"]}
         empty={
           complete
-            ? "Nothing that this token may see has that id. Enter the whole id, in its exact case."
+            ? `Nothing that this token may see has that id. ${casinoID.test(text) ? casinoAdvice : usualAdvice}`
             : "No match so far."
         }
         rows={matches.map((match, i) => [i, match.kind, <a href={match.link}>{match.id}</a>, match.detail])}

@@ -278,7 +278,7 @@ func (c *reportRounds) Run(ctx context.Context, std *streams) error {
 
 type reportRound struct {
 	reportFlags
-	Round string `arg:"" help:"Round id."`
+	Round string `arg:"" help:"Round id, or an id that a seamless casino was sent for the round, its bet or its win."`
 }
 
 // Help is shown by --help.

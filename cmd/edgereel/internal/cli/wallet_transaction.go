@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"strings"
@@ -14,7 +15,7 @@ import (
 type walletTransaction struct {
 	reachFlags
 	Wallet      string `arg:"" help:"Wallet id, or the name of a player in the cluster file."`
-	Transaction string `arg:"" help:"Your id for the transaction."`
+	Transaction string `arg:"" help:"Your id for the transaction, or one that a seamless casino was sent."`
 }
 
 // Help is shown by --help.
@@ -24,7 +25,10 @@ applied, reversed, cancelled, expired or never_seen. A transaction that was neve
 seen may still be in flight. To make sure that it is never applied, cancel its id
 with "edgereel wallet reverse".
 
-Exit codes: 0 found, 10 never seen, 1 shard unreachable.
+For a seamless wallet, it finds the round of a bet, a win or a casino's round id. The
+state can then also be pending, or unknown if the search cannot be complete.
+
+Exit codes: 0 found, 10 never seen, 1 unknown or shard unreachable.
 
 Examples:
   edgereel wallet transaction 00f3a1… bank-771
@@ -35,7 +39,7 @@ Examples:
 type transactionReport struct {
 	Schema      int              `json:"schema"`
 	ID          string           `json:"id"`
-	State       string           `json:"state"`   // applied, reversed, cancelled (rejected if it arrives), expired or never_seen
+	State       string           `json:"state"`   // applied, reversed, cancelled (rejected if it arrives), expired or never_seen; for a seamless wallet also pending or unknown
 	Meaning     string           `json:"meaning"` // an explanation of the state, and what to do next
 	Wallet      string           `json:"wallet"`  // the wallet for which the id was used
 	Currency    string           `json:"currency"`
@@ -51,7 +55,12 @@ func (w *walletTransaction) Run(ctx context.Context, std *streams) error {
 		return err
 	}
 	defer closeClient(c)
-	found, err := c.Operator(file.OperatorToken).LookUpTransaction(ctx, &edgereelv1.LookUpTransactionRequest{Wallet: file.Wallet(w.Wallet), TransactionId: w.Transaction})
+	req := &edgereelv1.LookUpTransactionRequest{Wallet: file.Wallet(w.Wallet), TransactionId: w.Transaction}
+	found, err := c.Operator(file.OperatorToken).LookUpTransaction(ctx, req)
+	for err == nil && found.GetNextCursor() != "" {
+		req.Cursor = found.GetNextCursor()
+		found, err = c.Operator(file.OperatorToken).LookUpTransaction(ctx, req)
+	}
 	if err != nil {
 		return err
 	}
@@ -61,10 +70,15 @@ func (w *walletTransaction) Run(ctx context.Context, std *streams) error {
 	} else {
 		err = report.print(std.out)
 	}
-	if err == nil && found.GetState() == edgereelv1.TransactionState_TRANSACTION_STATE_NEVER_SEEN {
+	switch {
+	case err != nil:
+		return err
+	case found.GetState() == edgereelv1.TransactionState_TRANSACTION_STATE_NEVER_SEEN:
 		return errVerdict
+	case found.GetState() == edgereelv1.TransactionState_TRANSACTION_STATE_UNKNOWN:
+		return errors.New("the search is incomplete, so the transaction may have been applied")
 	}
-	return err
+	return nil
 }
 
 func newTransactionReport(id string, found *edgereelv1.LookUpTransactionResponse) *transactionReport {
@@ -83,6 +97,12 @@ func (r *transactionReport) print(out io.Writer) error {
 	}
 	for _, o := range []*operationReport{r.Transaction, r.Reversal} {
 		if o == nil {
+			continue
+		}
+		if o.CasinoRound != "" {
+			money := func(minor int64) string { return amount(minor, r.Exponent, r.Currency) }
+			fmt.Fprintf(table, "%s\tcost %s, paid %s at %s (UTC)\n", o.Kind, money(o.CostMinor), money(o.PaidMinor), clockTime(o.TimeMS))
+			fmt.Fprintf(table, "\tof %s\n\tsequence %d, hash %.16s…\n", o.details(), o.ShardSeq, o.ShardHash)
 			continue
 		}
 		fmt.Fprintf(table, "%s\t%s at %s (UTC)\n", o.Kind, amount(o.AmountMinor, r.Exponent, r.Currency), clockTime(o.TimeMS))
