@@ -18,7 +18,7 @@ const (
 	stepFuel = 200
 	// The interpreter may use one part in interpretedShare of the fuel that the check has used. It is
 	// about fifty times slower, so that adds a few percent to the duration.
-	interpretedShare     = 1500
+	interpretedShare     = 2000
 	leastInterpretedFuel = 2_000_000
 	mostInterpretedFuel  = 1_000_000_000
 )

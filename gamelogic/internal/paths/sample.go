@@ -18,10 +18,10 @@ import (
 )
 
 const (
-	// A path keeps up to stepsPerPath steps, and a kind kindWeight times as many. If space or time
-	// is short, all groups shrink in that proportion.
-	stepsPerPath = 64
-	kindWeight   = 8
+	stepsPerPath = 32
+	stepsPerKind = 96
+	// If space or time is short, a kind gets kindWeight steps for each one that a path gets.
+	kindWeight = 8
 	// maxBytes limits the estimated size of a Sample.
 	maxBytes = 1 << 20
 )
@@ -53,7 +53,10 @@ type place struct {
 }
 
 func (p place) compare(q place) int {
-	return cmp.Or(cmp.Compare(p.Turn, q.Turn), cmp.Compare(p.Group, q.Group))
+	if p.Turn != q.Turn {
+		return p.Turn - q.Turn
+	}
+	return cmp.Compare(p.Group, q.Group)
 }
 
 // Sample holds the selected steps. It can be saved as JSON after Trim.
@@ -80,7 +83,9 @@ func (s *Sample) Branch() *Sample {
 	return &Sample{Seed: s.Seed, Groups: map[group][][]byte{}, End: s.End, parent: s}
 }
 
-func (s *Sample) hasRoom(g group, index int) bool { return g.place(index).compare(s.End) < 0 }
+func (s *Sample) hasRoom(g group, index int) bool {
+	return index < stepsPerKind && g.place(index).compare(s.End) < 0
+}
 
 // limit returns the hash that a step must be below to enter the group.
 func (s *Sample) limit(g group) uint64 {
@@ -112,12 +117,16 @@ func (s *Sample) add(g group, step []byte) {
 	}
 }
 
-// Merge adds the steps of t. Several goroutines may merge into one Sample.
+// Merge moves the steps of t, which must not be used again, into s. Several goroutines may merge into one Sample.
 func (s *Sample) Merge(t *Sample) {
 	s.merging.Lock()
 	defer s.merging.Unlock()
 	if t.End.compare(s.End) < 0 {
 		s.End = t.End
+	}
+	if len(s.Groups) == 0 && t.Groups != nil {
+		s.Groups, s.Bytes = t.Groups, t.Bytes
+		return
 	}
 	for g, steps := range t.Groups {
 		for _, step := range steps {
@@ -132,7 +141,8 @@ type placed struct {
 	step []byte
 }
 
-func (s *Sample) inOrder() (list []placed) {
+func (s *Sample) inOrder() []placed {
+	list := make([]placed, 0, 2*len(s.Groups))
 	for g, steps := range s.Groups {
 		for i, step := range steps {
 			list = append(list, placed{g.place(i), step})
@@ -143,19 +153,27 @@ func (s *Sample) inOrder() (list []placed) {
 }
 
 // Trim drops the steps for which there is no room.
-func (s *Sample) Trim() {
-	list := s.inOrder()
-	s.Groups, s.Bytes = make(map[group][][]byte, len(s.Groups)), 0
-	for _, p := range list {
-		if p.compare(s.End) >= 0 {
-			return
-		}
+func (s *Sample) Trim() { s.trim() }
+
+// trim returns the remaining steps in order.
+func (s *Sample) trim() []placed {
+	list, kept := s.inOrder(), 0
+	for s.Bytes = 0; kept < len(list) && list[kept].compare(s.End) < 0; kept++ {
+		p := list[kept]
 		if s.Bytes+p.Group.sizeBytes() > maxBytes {
 			s.End = p.place
-			return
+			break
 		}
-		s.Groups[p.Group], s.Bytes = append(s.Groups[p.Group], p.step), s.Bytes+p.Group.sizeBytes()
+		s.Bytes += p.Group.sizeBytes()
 	}
+	for _, p := range list[kept:] { // each is among the last of its group
+		if steps := s.Groups[p.Group]; len(steps) == 1 {
+			delete(s.Groups, p.Group)
+		} else {
+			steps[len(steps)-1], s.Groups[p.Group] = nil, steps[:len(steps)-1]
+		}
+	}
+	return list[:kept]
 }
 
 // Selection is the result of Select.
@@ -169,10 +187,10 @@ type Selection struct {
 
 // Select takes distinct steps from all groups in turn, as far as their total cost is within the budget.
 func (s *Sample) Select(budget int64, cost func(*Step) int64) Selection {
-	s.Trim()
+	list := s.trim()
 	x := Selection{MorePaths: s.End.Turn <= kindWeight}
 	taken, covered := map[string]bool{}, map[group]bool{}
-	for _, p := range s.inOrder() {
+	for _, p := range list {
 		step := decode(p.step)
 		path := step.path(step.shape())
 		if _, known := covered[path]; !known {
