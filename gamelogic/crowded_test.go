@@ -17,6 +17,7 @@ type crowded struct {
 	types string // the value types in use, as in meter.Limits.Imports
 	live  int    // locals of each type
 	ops   []numeric
+	word  func() []byte // returns an expression with 32 random bits
 }
 
 // numeric is an instruction that pops operands and pushes a result.
@@ -42,6 +43,7 @@ var (
 func newCrowded(t testing.TB, seed uint64, live int, floats bool) *crowded {
 	t.Helper()
 	c := &crowded{Rand: rand.New(rand.NewPCG(seed, 0)), types: "il", live: live}
+	c.word = func() []byte { return cat(i32c(-1), call(0)) }
 	if floats {
 		c.types = "ilfd"
 	}
@@ -92,10 +94,8 @@ func pairGames(t testing.TB) (games [][]byte) {
 	return games
 }
 
-// game runs the statements between filling the locals and showing them. One step in eight
-// divides by zero.
-func (c *crowded) game(t testing.TB, statements []byte) []byte {
-	t.Helper()
+// guest returns a module with the locals, but no code.
+func (c *crowded) guest() *guest {
 	g := newGuest()
 	if strings.Contains(c.types, "f") { // only modules that import WASI may use floats
 		g.imports, g.nImports = cat(leb(3), g.imports[1:], str("wasi_snapshot_preview1"), str("sched_yield"), []byte{0, 0}), 3
@@ -104,6 +104,14 @@ func (c *crowded) game(t testing.TB, statements []byte) []byte {
 	for i := range c.types {
 		g.locals = cat(g.locals, leb(uint64(c.live)), []byte{0x7f - byte(i)})
 	}
+	return g
+}
+
+// game runs the statements between filling the locals and showing them. One step in eight
+// divides by zero.
+func (c *crowded) game(t testing.TB, statements []byte) []byte {
+	t.Helper()
+	g := c.guest()
 	trap := cat(c.get('i'), i32c(8), call(0), []byte{0x6f + byte(c.IntN(2)), 0x1a})
 	g.play = cat(c.fill(), statements, trap, c.show())
 	return g.build(t)
@@ -177,7 +185,7 @@ func (c *crowded) get(kind byte) []byte { return c.at(kind, c.IntN(c.live)) }
 // draw returns an expression with a random value.
 func (c *crowded) draw(kind byte) []byte {
 	convert := map[byte][]byte{'l': cat([]byte{0xad, 0x42}, sleb(-0x61c8864680b583eb), []byte{0x7e}), 'f': {0xb2}, 'd': {0xb7}}
-	return cat(i32c(-1), call(0), convert[kind])
+	return cat(c.word(), convert[kind])
 }
 
 // fill sets every local from a draw, and copies some to the memory that the game reads.
