@@ -43,8 +43,9 @@ func (j *Job) measureShardTime(ctx context.Context) error {
 	shards := j.wanted.Keys.Shards
 	found := make([]int64, len(shards))
 	err := parallel(ctx, len(shards), func(ctx context.Context, i int) (err error) {
-		if found[i], err = j.wanted.timeAheadMS(ctx, shards[i]); backup.DefectOf(err) != "" {
-			return nil // the restore itself reports a defect if it needs that object
+		found[i], err = j.wanted.timeAheadMS(ctx, shards[i])
+		if backup.DefectOf(err) != "" {
+			err = nil // the restore itself reports a defect if it needs that object
 		}
 		return err
 	})
@@ -85,6 +86,13 @@ func (s *source) timeAheadMS(ctx context.Context, shard uint32) (aheadMS int64, 
 		}
 		for _, pair := range pairs {
 			aheadMS = max(aheadMS, pair.aheadAt(s.atMS))
+		}
+	}
+	// The other uploads' dates prove no step, because an election can delay an upload. They do show
+	// how large it was before the shard's first reading, which a failover can make smaller.
+	if aheadMS > 0 {
+		for _, m := range objects {
+			aheadMS = max(aheadMS, timePair{m.ToMS, m.RestorePointMS}.aheadAt(s.atMS))
 		}
 	}
 	return aheadMS, laterErr

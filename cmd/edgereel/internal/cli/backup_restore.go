@@ -306,8 +306,8 @@ func printTimeAhead(out io.Writer, o restore.Outline) {
 		}
 	}
 	if len(shards) > 0 {
-		fmt.Fprintf(out, "Around that time, shard time was up to %[1]s ahead of the clocks in %[2]s, as after they were set back.\n"+
-			"If --time comes from a clock or a log, the restore also undoes up to %[1]s before it. Take it from `edgereel wallet statement --json` instead.\n",
+		fmt.Fprintf(out, "Around that time, shard time was about %[1]s ahead of the clocks in %[2]s, as after they were set back.\n"+
+			"If --time comes from a clock or a log, the restore also undoes about %[1]s before it. Take it from `edgereel wallet statement --json` instead.\n",
 			most.Round(time.Second), admin.GroupNames(shards))
 	}
 }

@@ -25,11 +25,11 @@ func TestRestore_PlanSaysThatShardTimeWasAhead(t *testing.T) {
 		c.run("backup", "now")
 		// payAfter returns the time of the clocks at a payment, which is in the backup by then.
 		payAfter := func(idle time.Duration) time.Time {
-			time.Sleep(idle)
+			<-time.After(idle) // virtual time
 			payments++
 			c.deposit(wallet, fmt.Sprint("in-", payments), 100)
 			paidAt := c.now()
-			time.Sleep(5 * time.Second)
+			<-time.After(5 * time.Second)
 			return paidAt
 		}
 		expectPlan := func(at time.Time, least, most time.Duration) {
@@ -50,7 +50,8 @@ func TestRestore_PlanSaysThatShardTimeWasAhead(t *testing.T) {
 
 		c.steppedNS.Store(int64(-step))
 		during := payAfter(3 * time.Second)
-		expectPlan(during, step-3*time.Second, step+time.Second)
+		// Until the shard reads the clocks, only an upload shows the step, and it can be five idle seconds late.
+		expectPlan(during, step-6*time.Second, step+time.Second)
 
 		// The shard now slews its time. The uploads are merged while it is idle, which hides their dates.
 		payAfter(80 * time.Second)
