@@ -86,8 +86,13 @@ func (cfg Config) tracesTarget() (target *url.URL, setBy string) {
 	if err != nil || target.Host == "" || target.Scheme != "http" && target.Scheme != "https" {
 		return nil, setBy
 	}
-	if setBy != "telemetry.otlp_endpoint" && cfg.otlpVariable("INSECURE") == "true" {
-		target.Scheme = "http" // as the Go SDK does
+	if setBy != "telemetry.otlp_endpoint" { // as in the Go SDK, this variable outranks the scheme
+		switch cfg.otlpVariable("INSECURE") {
+		case "true":
+			target.Scheme = "http"
+		case "false":
+			target.Scheme = "https"
+		}
 	}
 	// Collector documentation usually shows only the host and port, but that URL returns 404.
 	lacksPath := strings.Trim(target.Path, "/") == ""
@@ -98,9 +103,9 @@ func (cfg Config) tracesTarget() (target *url.URL, setBy string) {
 }
 
 // defaultEndpoint is the specification's default for OTLP over HTTP. The Go SDK's own uses TLS, which
-// remains for a node whose variables ask for it.
+// remains for a node whose variables name a certificate.
 func (cfg Config) defaultEndpoint() string {
-	if cfg.otlpVariable("CERTIFICATE") != "" || cfg.otlpVariable("CLIENT_CERTIFICATE") != "" || cfg.otlpVariable("INSECURE") == "false" {
+	if cfg.otlpVariable("CERTIFICATE") != "" || cfg.otlpVariable("CLIENT_CERTIFICATE") != "" {
 		return "https://localhost:4318"
 	}
 	return "http://localhost:4318"

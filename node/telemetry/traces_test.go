@@ -100,6 +100,7 @@ func TestTraces_LogTheirCollector(t *testing.T) {
 		otlp + "OTEL_EXPORTER_OTLP_CERTIFICATE=" + writeCertificate(t):                   encrypted,
 		"OTEL_EXPORTER_OTLP_ENDPOINT=https://ann:secret@a.invalid/secret?key=secret":     "https://a.invalid OTEL_EXPORTER_OTLP_ENDPOINT",
 		"OTEL_EXPORTER_OTLP_ENDPOINT=https://a.invalid OTEL_EXPORTER_OTLP_INSECURE=true": "http://a.invalid OTEL_EXPORTER_OTLP_ENDPOINT",
+		"OTEL_EXPORTER_OTLP_ENDPOINT=http://a.invalid OTEL_EXPORTER_OTLP_INSECURE=false": "https://a.invalid OTEL_EXPORTER_OTLP_ENDPOINT",
 		"OTEL_EXPORTER_OTLP_TRACES_ENDPOINT=ann:secret@a.invalid":                        "",
 	} {
 		setOnlyVariables(t, environment)
