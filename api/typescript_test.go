@@ -32,6 +32,7 @@ var requiredMessages = map[protoreflect.Name]bool{"Wallet": true, "Session": tru
 // type, so that programs which build such a value still compile. The decoder always sets them.
 var laterFields = map[protoreflect.FullName]bool{
 	"edgereel.v1.JackpotTier.display_name": true, "edgereel.v1.Jackpot.cap_rule": true, "edgereel.v1.PlayResponse.jackpot_pot_minor": true,
+	"edgereel.v1.PlayerRound.session": true, "edgereel.v1.PlayerRound.first_step": true, "edgereel.v1.PlayerRound.mode": true, "edgereel.v1.PlayerRound.stake_minor": true,
 	"edgereel.v1.GameAccess.revision": true,
 }
 

@@ -28,7 +28,7 @@ func (c launchCluster) testRulesAndHistory(t *testing.T) {
 	returns(t, "wrong_game", lobby.ListPlayerRounds, &edgereelv1.ListPlayerRoundsRequest{Wallet: p.wallet, Game: launchGame})
 
 	session, plays := c.openSession(t, p, "comet-spins", "k"), c.plays(1, p)
-	wins := map[string]int64{}
+	wins, firstSteps := map[string]int64{}, map[string]uint64{}
 	var last *edgereelv1.PlayResponse
 	for step := uint64(1); step < 220 || last.GetRoundOpen(); step++ { // more than one page
 		req := &edgereelv1.PlayRequest{Wallet: p.wallet, Session: session, Step: step, Action: 1}
@@ -37,6 +37,9 @@ func (c launchCluster) testRulesAndHistory(t *testing.T) {
 		}
 		last = returns(t, "", plays.Play, req)
 		wins[last.GetRound()] = last.GetRoundWinMinor()
+		if req.GetStakeMinor() > 0 {
+			firstSteps[last.GetRound()] = step
+		}
 	}
 	ask := &edgereelv1.ListPlayerRoundsRequest{Wallet: p.wallet, Game: "comet-spins"}
 	for more := true; more; more = ask.GetCursor() != "" {
@@ -44,6 +47,9 @@ func (c launchCluster) testRulesAndHistory(t *testing.T) {
 		for _, round := range page.GetRounds() {
 			if win, played := wins[round.GetRound()]; !played || round.GetPaidMinor() != win || round.GetCostMinor() != 750 {
 				t.Errorf("got %s, want it once with a win of %d", round, win)
+			}
+			if step := firstSteps[round.GetRound()]; round.GetSession() != session || round.GetFirstStep() != step || round.GetMode() != "buy" || round.GetStakeMinor() != 10 {
+				t.Errorf("got %s, want a buy at a stake of 10 in step %d of %s", round, step, session)
 			}
 			delete(wins, round.GetRound())
 		}

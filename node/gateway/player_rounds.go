@@ -48,6 +48,9 @@ func playerRounds(page *edgereelv1.GetStatementResponse, game string) *edgereelv
 		round.PaidMinor += line.GetPaidMinor() - min(line.GetCostMinor(), 0) // a refund has a negative cost
 		round.GrantId, round.Resolution = cmp.Or(round.GetGrantId(), line.GetGrantId()), cmp.Or(round.GetResolution(), line.GetResolution())
 		round.Jackpot = cmp.Or(round.GetJackpot(), line.GetJackpot())
+		if line.GetStakeMinor() > 0 {
+			round.Session, round.FirstStep, round.Mode, round.StakeMinor = line.GetSession(), line.GetStep(), line.GetMode(), line.GetStakeMinor()
+		}
 		staked = staked || line.GetCostMinor() > 0 || line.GetFreeStakeMinor() > 0
 	}
 	switch n := len(res.GetRounds()); {

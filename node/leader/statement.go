@@ -262,7 +262,9 @@ func lineOf(rec *wallet.Record) (*edgereelv1.StatementLine, error) {
 	case *wallet.CloseWallet:
 		l.Reason, l.Person, l.PersonVerified = o.Reason, o.Approver, o.ApproverVerified
 	case *wallet.Play:
-		l.Reason, l.Person = o.Reason, o.Person
+		if l.Reason, l.Person = o.Reason, o.Person; o.StakeMinor > 0 {
+			l.Mode, l.StakeMinor = o.Mode, o.StakeMinor
+		}
 	case *wallet.PayJackpot:
 		if o.Number == 0 { // the claim was declined, so this only completes its step
 			l.Kind = wallet.KindPlay.String()

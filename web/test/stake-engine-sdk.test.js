@@ -15,8 +15,9 @@ async function spin(page, count) {
 }
 
 /** Presses a button that loads the game again. */
-async function reloadWith(page, name) {
-  await Promise.all([page.waitForEvent("load"), button(page, name).click()]);
+async function reloadWith(page, name, within = page) {
+  await page.evaluate("delete self.started");
+  await button(within, name).click();
   await started(page);
 }
 
@@ -42,6 +43,9 @@ test("without autoplay, every bet needs its own press, and the brand learns what
   const [page, player] = [await phone(t), await newPlayer(10_000)];
   await player.open(page);
   await page.evaluate("spin(3)");
+  const loaded = await page.evaluate('performance.getEntriesByType("resource").map(({ name }) => name).join()');
+  assert.doesNotMatch(loaded, /edgereel-adapter/, "the node's adapter replaces the one that was pushed");
+  assert.match(loaded, /edgereel-game/);
 
   const warningsOf = async (change) => (await setBrand(change)).warnings ?? [];
   const profile = (presentation) => ({ profile: { name: "strict", presentation } });
@@ -105,7 +109,7 @@ test("a limit is explained, and the game is not loaded again until its page can 
     fetch = (url, init) => (down && init?.method === "HEAD" ? Promise.reject(new TypeError()) : real(url, init)); } 0`);
   await button(page, "Continue").click();
   await sees(page, "Reconnecting.");
-  await Promise.all([page.waitForEvent("load"), page.evaluate("down = false")]);
+  await page.evaluate("delete self.started; down = false");
   await started(page);
   await spin(page, 1);
 });
@@ -126,7 +130,56 @@ test("a deposit becomes playable, and the lobby hears of the stake before the re
   await frame.waitForFunction("self.started && balance === 50_050_000");
   await page.evaluate("heard.length = 0");
   await spin(frame, 1);
+  await spin(frame, 2);
   await page.waitForFunction('heard.includes("ended")');
-  const heard = (await page.evaluate("heard")).filter((message) => message !== "5005");
+  const heard = (await page.evaluate("heard")).filter((message) => !["edgereel.ready", "5005"].includes(message));
   assert.deepEqual(heard.slice(0, 3), ["started", "4995", "ended"]);
+});
+
+test("a player lists their rounds, and watches a bonus of an earlier session", async (t) => {
+  const [page, player] = [await phone(t), await newPlayer(10_000)];
+  await player.open(page);
+  const { round } = await page.evaluate('call("/wallet/play", { mode: "3_SCATTERS", amount: 200_000 })');
+  await button(page, "History").click();
+  await button(page, /Cost €2.00 · open$/).click();
+  await sees(page, "This round cannot be shown again.");
+  await page.evaluate('call("/wallet/end-round")');
+  const { wallet } = player;
+  const { token } = await operate("IssuePlayerToken", { player: player.player, wallet, ttlSeconds: 600 });
+  await operate("PlayerService/CloseSession", { wallet, session: `${wallet}-1` }, token);
+  await operate("ProtectionService/SignOut", { player: player.player, key: "k", reason: "a test" });
+  await sees(page, "The game has stopped");
+
+  const device = await phone(t);
+  await player.open(device);
+  await device.evaluate("spin(10)");
+  const [{ session }] = (await operate("GetWallet", { wallet })).wallet.sessions;
+  assert.match(session, /-2$/);
+  const chooseBonus = async () => {
+    await button(device, "History").click();
+    await sees(device, "Choose a round");
+    await inspect(device, "stake-engine-history");
+    await button(device, "Show older rounds").click();
+    await device.evaluate("delete self.started");
+    await button(device, /^Round 1 .*Cost €2.00 · Return €/s).click();
+  };
+  await chooseBonus();
+  const book = { payoutMultiplier: round.payoutMultiplier, costMultiplier: 10, state: round.state };
+  assert.deepEqual(await (await started(device)).jsonValue(), book);
+  assert.deepEqual(await device.evaluate("[query.mode, query.amount, query.currency]"), [
+    "3_SCATTERS",
+    "200000",
+    "EUR",
+  ]);
+  await sees(device, "Replay of round 1 · Cost €2.00");
+  await inspect(device, "stake-engine-replay");
+  await assert.rejects(device.evaluate('call("/wallet/play", { mode: "BASE", amount: 100_000 })'), /not available/);
+  await reloadWith(device, "Back to the game");
+  assert.equal(await player.rounds(), 10);
+
+  await device.evaluate("sessionStorage.withoutReplayMode = true");
+  await chooseBonus();
+  await sees(device, "This round cannot be shown again.");
+  await reloadWith(device, "Back to the game", device.getByRole("dialog"));
+  await spin(device, 1);
 });

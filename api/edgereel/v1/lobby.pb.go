@@ -541,7 +541,13 @@ type PlayerRound struct {
 	// Set if the round began before this page. A later page lists it again with its cost.
 	Partial bool `protobuf:"varint,7,opt,name=partial,proto3" json:"partial,omitempty"`
 	// It is part of paid_minor.
-	Jackpot       *JackpotPrize `protobuf:"bytes,8,opt,name=jackpot,proto3" json:"jackpot,omitempty"`
+	Jackpot *JackpotPrize `protobuf:"bytes,8,opt,name=jackpot,proto3" json:"jackpot,omitempty"`
+	// The round's first step, for LookUpStep, and its bet. They are not set if the round is partial,
+	// or if a node of v0.7.0 or older took part in the call.
+	Session       string `protobuf:"bytes,9,opt,name=session,proto3" json:"session,omitempty"`
+	FirstStep     uint64 `protobuf:"varint,10,opt,name=first_step,json=firstStep,proto3" json:"first_step,omitempty"`
+	Mode          string `protobuf:"bytes,11,opt,name=mode,proto3" json:"mode,omitempty"`
+	StakeMinor    int64  `protobuf:"varint,12,opt,name=stake_minor,json=stakeMinor,proto3" json:"stake_minor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -630,6 +636,34 @@ func (x *PlayerRound) GetJackpot() *JackpotPrize {
 		return x.Jackpot
 	}
 	return nil
+}
+
+func (x *PlayerRound) GetSession() string {
+	if x != nil {
+		return x.Session
+	}
+	return ""
+}
+
+func (x *PlayerRound) GetFirstStep() uint64 {
+	if x != nil {
+		return x.FirstStep
+	}
+	return 0
+}
+
+func (x *PlayerRound) GetMode() string {
+	if x != nil {
+		return x.Mode
+	}
+	return ""
+}
+
+func (x *PlayerRound) GetStakeMinor() int64 {
+	if x != nil {
+		return x.StakeMinor
+	}
+	return 0
 }
 
 type ProveRoundRequest struct {
@@ -873,7 +907,7 @@ const file_edgereel_v1_lobby_proto_rawDesc = "" +
 	"\x18ListPlayerRoundsResponse\x120\n" +
 	"\x06rounds\x18\x01 \x03(\v2\x18.edgereel.v1.PlayerRoundR\x06rounds\x12\x1f\n" +
 	"\vnext_cursor\x18\x02 \x01(\tR\n" +
-	"nextCursor\"\x84\x02\n" +
+	"nextCursor\"\xf2\x02\n" +
 	"\vPlayerRound\x12\x14\n" +
 	"\x05round\x18\x01 \x01(\tR\x05round\x12\x17\n" +
 	"\atime_ms\x18\x02 \x01(\x03R\x06timeMs\x12\x1d\n" +
@@ -886,7 +920,14 @@ const file_edgereel_v1_lobby_proto_rawDesc = "" +
 	"resolution\x18\x06 \x01(\tR\n" +
 	"resolution\x12\x18\n" +
 	"\apartial\x18\a \x01(\bR\apartial\x123\n" +
-	"\ajackpot\x18\b \x01(\v2\x19.edgereel.v1.JackpotPrizeR\ajackpot\"A\n" +
+	"\ajackpot\x18\b \x01(\v2\x19.edgereel.v1.JackpotPrizeR\ajackpot\x12\x18\n" +
+	"\asession\x18\t \x01(\tR\asession\x12\x1d\n" +
+	"\n" +
+	"first_step\x18\n" +
+	" \x01(\x04R\tfirstStep\x12\x12\n" +
+	"\x04mode\x18\v \x01(\tR\x04mode\x12\x1f\n" +
+	"\vstake_minor\x18\f \x01(\x03R\n" +
+	"stakeMinor\"A\n" +
 	"\x11ProveRoundRequest\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x14\n" +
 	"\x05round\x18\x02 \x01(\tR\x05round\"3\n" +

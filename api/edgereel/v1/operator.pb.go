@@ -2989,7 +2989,10 @@ type StatementLine struct {
 	CasinoRound        string `protobuf:"bytes,41,opt,name=casino_round,json=casinoRound,proto3" json:"casino_round,omitempty"`
 	CasinoBalanceMinor int64  `protobuf:"varint,42,opt,name=casino_balance_minor,json=casinoBalanceMinor,proto3" json:"casino_balance_minor,omitempty"`
 	// The round's prize. It is part of win_minor on the "pay_jackpot" line, and of paid_minor.
-	Jackpot       *JackpotPrize `protobuf:"bytes,43,opt,name=jackpot,proto3" json:"jackpot,omitempty"`
+	Jackpot *JackpotPrize `protobuf:"bytes,43,opt,name=jackpot,proto3" json:"jackpot,omitempty"`
+	// The bet, on the line that starts a round. The round's cost can be a multiple of the stake.
+	Mode          string `protobuf:"bytes,44,opt,name=mode,proto3" json:"mode,omitempty"`
+	StakeMinor    int64  `protobuf:"varint,45,opt,name=stake_minor,json=stakeMinor,proto3" json:"stake_minor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3246,6 +3249,20 @@ func (x *StatementLine) GetJackpot() *JackpotPrize {
 		return x.Jackpot
 	}
 	return nil
+}
+
+func (x *StatementLine) GetMode() string {
+	if x != nil {
+		return x.Mode
+	}
+	return ""
+}
+
+func (x *StatementLine) GetStakeMinor() int64 {
+	if x != nil {
+		return x.StakeMinor
+	}
+	return 0
 }
 
 type ConfirmClocksRequest struct {
@@ -3673,7 +3690,7 @@ const file_edgereel_v1_operator_proto_rawDesc = "" +
 	"\bposition\x18\t \x01(\v2\x15.edgereel.v1.PositionR\bposition\x12\x1a\n" +
 	"\bseamless\x18\n" +
 	" \x01(\bR\bseamless\x12\x1b\n" +
-	"\tbegins_ms\x18\v \x01(\x03R\bbeginsMs\"\x82\t\n" +
+	"\tbegins_ms\x18\v \x01(\x03R\bbeginsMs\"\xb7\t\n" +
 	"\rStatementLine\x12\x1d\n" +
 	"\n" +
 	"wallet_seq\x18\x01 \x01(\x04R\twalletSeq\x12\x17\n" +
@@ -3715,7 +3732,10 @@ const file_edgereel_v1_operator_proto_rawDesc = "" +
 	"\x06limits\x18( \x03(\v2&.edgereel.v1.StatementLine.LimitsEntryR\x06limits\x12!\n" +
 	"\fcasino_round\x18) \x01(\tR\vcasinoRound\x120\n" +
 	"\x14casino_balance_minor\x18* \x01(\x03R\x12casinoBalanceMinor\x123\n" +
-	"\ajackpot\x18+ \x01(\v2\x19.edgereel.v1.JackpotPrizeR\ajackpot\x1a9\n" +
+	"\ajackpot\x18+ \x01(\v2\x19.edgereel.v1.JackpotPrizeR\ajackpot\x12\x12\n" +
+	"\x04mode\x18, \x01(\tR\x04mode\x12\x1f\n" +
+	"\vstake_minor\x18- \x01(\x03R\n" +
+	"stakeMinor\x1a9\n" +
 	"\vLimitsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\".\n" +

@@ -145,6 +145,11 @@ export class Adapter {
     ].filter((text) => typeof text === "string");
   }
 
+  /** Tells the lobby a result that is being kept back, because the page is about to be replaced. */
+  leave(): void {
+    this.#suspense.reveal();
+  }
+
   #stop(failure: Failure): void {
     void this.#screen.ask(t("stopped"), describeFailure(failure), []);
     this.#suspense.reveal();

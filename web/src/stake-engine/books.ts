@@ -53,8 +53,8 @@ export function eventsOf(parts: readonly Part[]): unknown[] {
   });
 }
 
-async function lookUp(session: Session, round: string, step: bigint): Promise<PlayResponse> {
-  const found = unwrap(await persist(() => session.lookUp(step)));
+async function lookUp(session: Session, round: string, step: bigint, id = session.id): Promise<PlayResponse> {
+  const found = unwrap(await persist(() => session.lookUp(step, { session: id })));
   if (found.round !== round) throw rejection("unknown_step", `step ${step} is not part of round ${round}`);
   return found;
 }
@@ -86,6 +86,18 @@ export async function readBook(session: Session, from: PlayResponse): Promise<Bo
     const step = last.step + 1n;
     const played = (session.last?.step ?? 0n) < step ? await advance(session, from.round) : undefined;
     last = played?.step === step ? played : await lookUp(session, from.round, step);
+  }
+}
+
+/** Returns the book of a round in any of the wallet's sessions. It plays no step. */
+export async function recallBook(session: Session, round: string, id: string, firstStep: bigint): Promise<Book> {
+  const parts: Part[] = [];
+  for (let step = firstStep; ; step++) {
+    const last = await lookUp(session, round, step, id);
+    const part = partOf(last);
+    parts.push(part);
+    if (part.payoutMultiplier !== undefined)
+      return { events: eventsOf(parts), payoutX100: part.payoutMultiplier, last };
   }
 }
 

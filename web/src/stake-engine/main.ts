@@ -8,14 +8,14 @@ import { describeFailure, sentences, t } from "../play/texts";
 import { Adapter } from "./adapter";
 import { browserBookmarks, protectHistoryState } from "./bookmark";
 import { numberFormatFor } from "./currency";
+import { chosenRound, serveRound, showHistory } from "./history";
 import { intercept } from "./intercept";
 import { describePots, showJackpotRules } from "./jackpot";
-import { Overlay } from "./overlay";
+import { Overlay, statusEveryMS } from "./overlay";
 import { type Settings, toLang } from "./protocol";
 import { serveReplays } from "./replay";
 
 const settings: Settings = JSON.parse(document.getElementById("settings")?.textContent ?? "");
-const statusEveryMS = 250;
 /** No request to this address leaves the page. */
 const address = `${location.host}/stake-engine`;
 
@@ -24,7 +24,8 @@ async function start(): Promise<void> {
   const download = fetch(settings.page)
     .then((response) => (response.ok ? response.text() : undefined))
     .catch(() => undefined);
-  if (settings.preview && query.get("replay") === "true") {
+  const past = chosenRound();
+  if (settings.preview && !past && query.get("replay") === "true") {
     serveReplays(query.get("rgs_url") ?? "", settings);
     return show((await download) ?? "");
   }
@@ -41,10 +42,16 @@ async function start(): Promise<void> {
   if (page === undefined) return fail(sentences().no_answer, lobby, true);
 
   const overlay = new Overlay(lobby);
-  const adapter = new Adapter(launched.value, settings, overlay, browserBookmarks(wallet.wallet, game.id), lobby);
   protectHistoryState();
   Intl.NumberFormat = numberFormatFor(wallet);
-  history.replaceState(history.state, "", `?${queryOf(launched.value)}`);
+  const replay = past && (await serveRound(address, past, launched.value, settings, overlay));
+  history.replaceState(history.state, "", `?${queryOf(launched.value, replay)}`);
+  if (replay) {
+    show(page);
+    return lobby.ready();
+  }
+
+  const adapter = new Adapter(launched.value, settings, overlay, browserBookmarks(wallet.wallet, game.id), lobby);
   let reloading: Promise<never> | undefined;
   intercept(address, (path, body) => reloading ?? adapter.respond(path, body));
   show(page, () => adapter.presses.listen((event) => !overlay.owns(event)));
@@ -56,12 +63,13 @@ async function start(): Promise<void> {
   void adapter.followBalance(); // document.open has removed all listeners
   const pots = new Pots(player, { currency: wallet.currency, game: game.id });
   if (!demo) void pots.follow();
+  if (!demo) overlay.showLink(t("history"), () => void showHistory(launched.value, overlay, () => adapter.leave()));
   adapter.onPrize = () => void pots.follow();
   overlay.onPots = () => void showJackpotRules(pots, launched.value, overlay);
   setInterval(() => overlay.showStatus(adapter.status, describePots(pots, money)), statusEveryMS);
 }
 
-function queryOf({ language, wallet, demo }: LaunchedGame): URLSearchParams {
+function queryOf({ language, wallet, demo }: LaunchedGame, replay: Record<string, string> = {}): URLSearchParams {
   return new URLSearchParams({
     sessionID: "edgereel", // the token never appears in a URL
     rgs_url: address,
@@ -70,6 +78,7 @@ function queryOf({ language, wallet, demo }: LaunchedGame): URLSearchParams {
     device: matchMedia("(pointer: coarse)").matches ? "mobile" : "desktop",
     social: "false",
     demo: String(demo),
+    ...replay,
   });
 }
 

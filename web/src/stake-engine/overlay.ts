@@ -14,10 +14,13 @@ p { margin: 8px 0 20px; white-space: pre-line; }
 h2, p, button, a, span { unicode-bidi: plaintext; }
 dialog div { display: flex; flex-wrap: wrap; gap: 12px; }
 button, a { flex: auto; padding: 10px 16px; border: 1px solid #8791a8; border-radius: 8px; background: #2b3142; color: inherit; font: inherit; text-align: center; text-decoration: none; cursor: pointer; }
+.row { flex-basis: 100%; border-color: #4a5266; text-align: start; white-space: pre-line; }
 [role=status] { position: fixed; z-index: 2147483647; inset: 0 0 auto; width: fit-content; margin: auto; padding: 2px 12px; border-radius: 0 0 8px 8px; font-size: 13px; text-align: center; pointer-events: none; }
-[role=status] button { display: block; margin: auto; padding: 2px 0; border: 0; background: none; color: #ffd25e; text-decoration: underline; white-space: normal; pointer-events: auto; }
+[role=status] button { display: block; margin: auto; padding: 3px 0; border: 0; background: none; color: #ffd25e; text-decoration: underline; white-space: normal; pointer-events: auto; }
 [role=status]:empty { display: none; }`;
 
+/** How often to call `showStatus`, which also puts the overlay back if the game has replaced the document. */
+export const statusEveryMS = 250;
 const [probeEveryMS, probeLimitMS] = [2000, 10_000];
 
 const isPageServed = (): Promise<boolean> =>
@@ -38,6 +41,7 @@ export class Overlay implements Screen {
   readonly #status = element("div", { role: "status", ariaLive: "off" }); // its clock changes every second
   readonly #text = element("span");
   readonly #pots = element("button", { title: t("rules"), onclick: () => this.onPots() });
+  readonly #link = element("button");
   readonly #lobby: Lobby;
 
   constructor(lobby: Lobby) {
@@ -65,13 +69,23 @@ export class Overlay implements Screen {
     this.#show(this.#pots, pots);
   }
 
+  /** Ends the status line with a link. */
+  showLink(textContent: string, onclick: () => void): void {
+    this.#status.append(Object.assign(this.#link, { textContent, onclick }));
+  }
+
   #show(part: HTMLElement, text: string): void {
     if (part.textContent !== text) part.textContent = text;
     if (!text) part.remove();
-    else if (!part.parentNode) this.#status.append(part);
+    else if (!part.parentNode) this.#status.insertBefore(part, this.#link.parentNode && this.#link);
   }
 
   ask(title: string, text: string, buttons: string[], link: "exit" | "cashier" = "exit"): Promise<number> {
+    return this.choose(title, text, [], buttons, link);
+  }
+
+  /** Shows a list above the buttons. The index that it returns counts the rows first. */
+  choose(title: string, text: string, rows: string[], buttons: string[], link?: "exit" | "cashier"): Promise<number> {
     const dialog = element("dialog", { ariaLabel: title });
     const heading = element("h2", { textContent: title, tabIndex: -1 });
     const row = element("div");
@@ -81,19 +95,20 @@ export class Overlay implements Screen {
       heading.focus();
     };
     return new Promise((resolve) => {
-      for (const [index, textContent] of buttons.entries()) {
+      for (const [index, textContent] of [...rows, ...buttons].entries()) {
         const onclick = () => {
           dialog.onclose = null;
           dialog.close();
           dialog.remove();
           resolve(index);
         };
-        row.append(element("button", { textContent, onclick }));
+        row.append(element("button", { textContent, onclick, className: index < rows.length ? "row" : "" }));
       }
-      const href = this.#lobby.urls[link];
-      const onclick = (click: Event) => this.#lobby.follow(link, click);
-      const textContent = t(link === "exit" ? "backToLobby" : "deposit");
-      if (href) row.append(element("a", { textContent, href, target: "_top", onclick }));
+      if (link && this.#lobby.urls[link]) {
+        const onclick = (click: Event) => this.#lobby.follow(link, click);
+        const textContent = t(link === "exit" ? "backToLobby" : "deposit");
+        row.append(element("a", { textContent, href: this.#lobby.urls[link], target: "_top", onclick }));
+      }
       dialog.append(heading, element("p", { textContent: text }), row);
       dialog.onclose = open;
       this.#root.querySelector("dialog")?.remove();

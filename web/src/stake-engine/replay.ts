@@ -1,4 +1,4 @@
-// Responds to /bet/replay with the books that `edgereel studio preview` serves. A cluster never serves books.
+// Responds to /bet/replay with the books that `edgereel studio preview` serves. A cluster serves only a player's own.
 
 import { eventsOf, type Part } from "./books";
 import { intercept } from "./intercept";

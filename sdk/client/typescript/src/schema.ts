@@ -325,6 +325,10 @@ export interface PlayerRound {
   readonly resolution: string;
   readonly partial: boolean;
   readonly jackpot?: JackpotPrize;
+  readonly session?: string;
+  readonly firstStep?: bigint;
+  readonly mode?: string;
+  readonly stakeMinor?: bigint;
 }
 
 export interface ListPlayerRoundsResponse {
@@ -720,6 +724,10 @@ export const fields: Record<string, Record<string, string>> = {
     resolution: "string",
     partial: "boolean",
     jackpot: "JackpotPrize?",
+    session: "string",
+    firstStep: "bigint",
+    mode: "string",
+    stakeMinor: "bigint",
   },
   ListPlayerRoundsResponse: {
     rounds: "PlayerRound[]",

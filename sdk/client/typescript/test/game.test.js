@@ -71,14 +71,18 @@ test("Autoplay stops when the player has something to decide", async () => {
 });
 
 test("a round that spans pages is listed once", async () => {
+  const start = { session: "1", firstStep: 3n, mode: "base", stakeMinor: 5n };
   const pages = {
-    "": { rounds: [{ round: "2", costMinor: 0n, paidMinor: 9n, partial: true }], nextCursor: "a" },
+    "": {
+      rounds: [{ round: "2", session: "", firstStep: 0n, costMinor: 0n, paidMinor: 9n, partial: true }],
+      nextCursor: "a",
+    },
     a: { rounds: [], nextCursor: "b" },
-    b: { rounds: [{ round: "2", costMinor: 5n, paidMinor: 0n, partial: false }], nextCursor: "" },
+    b: { rounds: [{ round: "2", costMinor: 5n, paidMinor: 0n, partial: false, ...start }], nextCursor: "" },
   };
   const history = new RoundHistory({ rounds: async (_, cursor) => ({ effect: "applied", value: pages[cursor] }) }, "g");
   await Promise.all([history.more(), history.more()]);
-  assert.deepEqual(history.rounds, [{ round: "2", costMinor: 5n, paidMinor: 9n, partial: false }]);
+  assert.deepEqual(history.rounds, [{ round: "2", costMinor: 5n, paidMinor: 9n, partial: false, ...start }]);
   assert.ok(history.complete);
 });
 

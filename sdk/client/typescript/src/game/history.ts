@@ -39,7 +39,9 @@ export class RoundHistory {
       for (const round of read.value.rounds) {
         const end = this.#partial?.round === round.round ? this.#partial : undefined;
         if (!end) this.#flush();
-        this.#partial = { ...round, ...end, costMinor: round.costMinor, partial: round.partial };
+        const { costMinor, partial, session, firstStep, mode, stakeMinor } = round;
+        const start = session ? { session, firstStep, mode, stakeMinor } : {};
+        this.#partial = { ...round, ...end, costMinor, partial, ...start };
         if (!round.partial) this.#flush();
       }
       this.#cursor = read.value.nextCursor;
