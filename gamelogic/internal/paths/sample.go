@@ -186,12 +186,19 @@ type Selection struct {
 }
 
 // Select takes distinct steps from all groups in turn, as far as their total cost is within the budget.
+// It adds the cost of the dearest step to the budget, or a long and rare bonus would never fit.
 func (s *Sample) Select(budget int64, cost func(*Step) int64) Selection {
 	list := s.trim()
 	x := Selection{MorePaths: s.End.Turn <= kindWeight}
 	taken, covered := map[string]bool{}, map[group]bool{}
-	for _, p := range list {
-		step := decode(p.step)
+	steps, dearest := make([]Step, len(list)), int64(0)
+	for i, p := range list {
+		steps[i] = decode(p.step)
+		dearest = max(dearest, cost(&steps[i]))
+	}
+	budget += dearest
+	for i, p := range list {
+		step := steps[i]
 		path := step.path(step.shape())
 		if _, known := covered[path]; !known {
 			covered[path] = false

@@ -59,3 +59,14 @@ func TestSample_DependsOnlyOnTheSetOfSteps(t *testing.T) {
 		}
 	}
 }
+
+func TestSample_SelectsAStepThatCostsMoreThanTheBudget(t *testing.T) {
+	s, steps := NewSample(7), []Step{{Fuel: 7_000_000, Values: []uint32{0, 1}}}
+	for value := range uint32(1000) {
+		steps = append(steps, Step{Fuel: 100, Values: []uint32{value}})
+	}
+	record(t, s, steps)
+	if x := s.Select(2_000_000, func(s *Step) int64 { return s.Fuel }); x.Paths != 2 || x.Covered != 2 {
+		t.Errorf("%d of %d paths are covered", x.Covered, x.Paths)
+	}
+}
