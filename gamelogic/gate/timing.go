@@ -86,6 +86,9 @@ func (c *checker) reportTiming(s *modeState, found timing.Found) {
 	examined := fmt.Sprintf("in a sample of %d comparisons between states that look alike", found.Comparisons)
 	if complete {
 		examined = "between any states that look alike"
+		if c.variesStakes() {
+			examined += " at the smallest stake, and most other stakes were not examined"
+		}
 	}
 	switch {
 	case gap.Measurable():
@@ -100,7 +103,7 @@ func (c *checker) reportTiming(s *modeState, found timing.Found) {
 		c.add(StageFigures, checkTiming, name, Unproved, []Figure{{"fuel_difference", fmt.Sprint(gap.Fuel)}},
 			"a player who times the responses may learn what mode %q hides and beat its RTP, so do the same work whatever is hidden, or draw each prize when it is picked: %v", name, leak)
 	case !complete && found.Comparisons == 0:
-		c.add(StageFigures, checkTiming, name, Warn, nil, "the running times of mode %q were not examined, because no states that look alike were found, although it may hide something", name)
+		c.add(StageFigures, checkTiming, name, Warn, nil, "the running times of mode %q were not examined, because no states that look alike could be compared, although it may hide something", name)
 	default:
 		c.add(StageFigures, checkTiming, name, Pass, nil,
 			"no move of mode %q differs measurably in fuel %s (the limits are %d for a refusal and %d otherwise); differences in time that fuel does not show were not examined",

@@ -1,12 +1,14 @@
 package gate_test
 
 import (
+	"crypto/sha256"
 	"strings"
 	"testing"
 
 	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/gamelogic/gate"
 	"github.com/edgereel/edgereel/gamelogic/internal/tiny"
+	"github.com/edgereel/edgereel/gamelogic/proof"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
@@ -57,6 +59,7 @@ func TestCheck_RunningTimeRevealsAPrize(t *testing.T) {
 		"a slow refusal in a rare state":  {doors(rare, slowIf(above(held, 2), 1000), nil), "refusing the move", false},
 		"refusals that are equally slow":  {doors(gold, slowIf(tiny.I32(1), 1000), nil), "", true},
 		"a refusal that is a little slow": {doors(gold, slowIf(asked, 20), nil), "", true},
+		"work that ignores the prize":     {doors(tiny.Join(slowIf(tiny.Draw(2), 5000), gold), nil, nil), "", true},
 		"a slow last step":                {doors(gold, nil, slowIf(first, 3000)), "", false},
 	} {
 		methods := map[string]trial{"enumerated": c.trial}
@@ -99,5 +102,54 @@ func TestCheck_RunningTimeIsHarmlessIfNoPickGains(t *testing.T) {
 		if got := named(t, r, "timing"); !r.Passed() || !strings.Contains(got.Detail, "gains nothing") {
 			t.Errorf("%s: %s: %+v; %+v", method, r.Verdict, got, r.Open())
 		}
+	}
+}
+
+func TestCheck_RunningTimeVariesForEveryPrize(t *testing.T) {
+	tier.CI(t)
+	t.Parallel()
+	// The step before the pick draws one of 20 values, and is slow for the given ones.
+	game := func(slow []byte) trial {
+		x := waits(doors(beforeWait(tiny.Draw(3)), nil, nil), tiny.Join(tiny.SetGlobal(tiny.Draw(20)), slowIf(slow, 5000)))
+		config := x.config
+		x.config = func(c *gate.Config) { config(c); c.MarginRTP = "0.2" }
+		return x
+	}
+	rarely := tiny.Equal(tiny.Global(), tiny.I32(0))
+	r := game(rarely).check(t)
+	if got := named(t, r, "timing"); !r.Passed() || !strings.Contains(got.Detail, "in a sample") {
+		t.Errorf("the same odds for every prize: %s: %+v", r.Verdict, got)
+	}
+
+	// The search of a check would find this gap too, unless the game hides it. So ask the solver.
+	wasm := game(tiny.Equal(rarely, above(held, 0))).settings(t).Wasm
+	host, err := gamelogic.NewHost(t.Context(), gamelogic.HostConfig{Allow: [][32]byte{sha256.Sum256(wasm)}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer host.Close()
+	m, err := host.Load(t.Context(), wasm)
+	if err != nil {
+		t.Fatal(err)
+	}
+	exact, err := proof.Exact(t.Context(), m, proof.ExactConfig{Mode: m.Manifest().Modes[0].Name, StakeMinor: 100})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if gap := exact.Playable.FuelGap; !gap.Measurable() || gap.Move != "wait" {
+		t.Errorf("one prize is usually slow and the others are rarely slow, but the gap is %+v", gap)
+	}
+}
+
+func TestCheck_RunningTimeNamesTheStakeThatWasCovered(t *testing.T) {
+	tier.CI(t)
+	t.Parallel()
+	x := doors(hides(tiny.Draw(3)), nil, nil)
+	change := x.change
+	x.change = func(g *tiny.Game) { change(g); g.Manifest.UnitStake = 0 }
+	cfg := x.settings(t)
+	cfg.MarginRTP = "0.2"
+	if got := named(t, run(t, cfg), "timing"); got.Verdict != gate.Pass || !strings.Contains(got.Detail, "at the smallest stake") {
+		t.Errorf("%+v", got)
 	}
 }

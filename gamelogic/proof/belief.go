@@ -59,6 +59,7 @@ type beliefGraph struct {
 	beliefs  []belief // parallel to graph.positions
 	index    map[string]int
 	gap      FuelGap // the widest within the beliefs that were expanded
+	untimed  bool    // some of them have a move whose work varies too much to rule out a gap
 }
 
 // beliefOf scales b to a sum of 1, and returns its index and its former sum.

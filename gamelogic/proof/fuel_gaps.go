@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"encoding/hex"
 	"maps"
+	"math/big"
 	"slices"
 
 	"github.com/edgereel/edgereel/gamelogic/internal/timing"
@@ -17,34 +18,59 @@ type FuelGap = timing.Gap
 // span is the least and the most timing.Work of some steps.
 type span struct{ least, most int64 }
 
-// spans holds the work of one move that shows the same, by the position that it leads to.
-type spans map[int]span
+// workload adds the mean to a span.
+type workload struct {
+	span
+	mean int64
+}
 
-func (s spans) add(to int, work span) {
-	if old, ok := s[to]; ok {
-		work = span{min(work.least, old.least), max(work.most, old.most)}
+// mixture collects the workloads of steps with different probabilities.
+type mixture struct {
+	workload
+	weight, total big.Rat
+}
+
+// mixtures holds the work of one move that shows the same, by the position that it leads to.
+type mixtures map[int]*mixture
+
+func (s mixtures) add(to int, work workload, weight *big.Rat) {
+	if s[to] == nil {
+		s[to] = &mixture{workload: work}
 	}
-	s[to] = work
+	m := s[to]
+	m.span = span{min(work.least, m.least), max(work.most, m.most)}
+	m.weight.Add(&m.weight, weight)
+	m.total.Add(&m.total, new(big.Rat).Mul(weight, big.NewRat(work.mean, 1)))
+	mean, _ := new(big.Rat).Quo(&m.total, &m.weight).Float64()
+	m.mean = int64(mean)
 }
 
 // compareWork widens g.gap by the differences between the positions.
-func (g *beliefGraph) compareWork(move string, refused bool, work spans) {
+func (g *beliefGraph) compareWork(move string, refused bool, work mixtures) {
 	if len(work) < 2 {
 		return
 	}
 	positions := slices.Collect(maps.Keys(work))
 	state := func(at int) []byte { return g.game.positions[at].state }
-	for _, end := range []func(span) int64{func(s span) int64 { return s.least }, func(s span) int64 { return s.most }} {
+	for _, figure := range []func(int) int64{
+		func(at int) int64 { return work[at].least }, func(at int) int64 { return work[at].mean }, func(at int) int64 { return work[at].most },
+	} {
 		// The indexes of positions depend on the workers, so states break ties.
 		order := func(a, b int) int {
-			return cmp.Or(cmp.Compare(end(work[a]), end(work[b])), bytes.Compare(state(a), state(b)))
+			return cmp.Or(cmp.Compare(figure(a), figure(b)), bytes.Compare(state(a), state(b)))
 		}
 		slow, fast := slices.MaxFunc(positions, order), slices.MinFunc(positions, order)
-		if gap := (FuelGap{Fuel: end(work[slow]) - end(work[fast]), Refused: refused, Move: move}); gap.Measurable() {
+		if gap := (FuelGap{Fuel: figure(slow) - figure(fast), Refused: refused, Move: move}); gap.Measurable() {
 			gap.Slow, gap.Fast = hex.EncodeToString(state(slow)), hex.EncodeToString(state(fast))
 			g.gap.Widen(gap)
 		}
 	}
+	// Distributions can differ although these three figures agree.
+	all := work[positions[0]].span
+	for _, m := range work {
+		all = span{min(all.least, m.least), max(all.most, m.most)}
+	}
+	g.untimed = g.untimed || FuelGap{Fuel: all.most - all.least, Refused: refused}.Measurable()
 }
 
 // refusal is a choice that the module refuses at a position.
@@ -71,22 +97,22 @@ func (g *beliefGraph) compareTimes(b belief) {
 		choice uint32
 		sight  // zero for a refusal
 	}
-	work := map[result]spans{}
-	add := func(r result, to int, w span) {
+	work := map[result]mixtures{}
+	add := func(r result, to int, w workload, weight *big.Rat) {
 		if work[r] == nil {
-			work[r] = spans{}
+			work[r] = mixtures{}
 		}
-		work[r].add(to, w)
+		work[r].add(to, w, weight)
 	}
-	for member := range b {
+	for member, weight := range b {
 		p := g.game.positions[member]
 		for _, a := range p.actions {
 			for _, e := range a.seen {
-				add(result{a.name, a.choice, e.sight}, e.to, e.work)
+				add(result{a.name, a.choice, e.sight}, e.to, e.work, new(big.Rat).Mul(weight, e.weight))
 			}
 		}
 		for _, r := range p.refusals {
-			add(result{name: r.name, choice: r.choice}, member, span{r.fuel, r.fuel})
+			add(result{name: r.name, choice: r.choice}, member, workload{span{r.fuel, r.fuel}, r.fuel}, weight)
 		}
 	}
 	for r, w := range work {

@@ -83,7 +83,7 @@ func (w *walk) solveChoices(ctx context.Context, res *ExactResult, value []*big.
 	res.Playable = &Playable{
 		Optimal: rtp(s.best.reached), Worst: rtp(s.worst.reached), Strategy: s.describe(),
 		InformedOptimal: per(s.informedBest[0]), InformedWorst: per(s.informedWorst[0]),
-		FuelGap: s.gap, AllTimed: !slices.ContainsFunc(s.positions, func(p *position) bool { return len(p.actions) == 1 }),
+		FuelGap: s.gap, AllTimed: !s.untimed && !slices.ContainsFunc(s.positions, func(p *position) bool { return len(p.actions) == 1 }),
 	}
 	return nil
 }

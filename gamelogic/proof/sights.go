@@ -49,7 +49,7 @@ type seenEdge struct {
 	sight
 	to     int
 	weight *big.Rat
-	work   span // unset in a beliefGraph
+	work   workload // unset in a beliefGraph
 }
 
 // observer counts the draw sequences that lead to each state with each presentation. It is
@@ -64,6 +64,7 @@ type observer struct {
 type observed struct {
 	sequences uint64
 	work      span
+	totalWork uint64
 }
 
 type observation struct {
@@ -88,7 +89,7 @@ func (o *observer) add(a *action, k outcome, out *gamelogic.Outcome) error {
 	if !known {
 		old.work = span{work, work}
 	}
-	o.counts[key] = observed{old.sequences + 1, span{min(old.work.least, work), max(old.work.most, work)}}
+	o.counts[key] = observed{old.sequences + 1, span{min(old.work.least, work), max(old.work.most, work)}, old.totalWork + uint64(work)}
 	if len(o.counts) > maxSights {
 		return fmt.Errorf("%w: more than %d different presentations come before a decision", ErrTooLarge, maxSights)
 	}
@@ -130,7 +131,7 @@ func (w *walk) observe(ctx context.Context, matters []bool) error {
 	}
 	for k, n := range o.counts {
 		a, shown := originals[k.action], sight{k.presentation, k.excerpt, strings.Join(w.positions[k.to].offered, ","), k.win}
-		a.seen = append(a.seen, seenEdge{shown, k.to, k.probability(n.sequences), n.work})
+		a.seen = append(a.seen, seenEdge{shown, k.to, k.probability(n.sequences), workload{n.work, int64(n.totalWork / n.sequences)}})
 	}
 	return nil
 }

@@ -116,7 +116,7 @@ func (s *search) examine(fuel int64) {
 		return
 	}
 	s.limit = s.spent + fuel/4
-	alike := s.compare(s.lookalikes(first))
+	alike := s.distinct(s.lookalikes(first))
 	s.limit += fuel - fuel/4
 	for range walks {
 		for rounds, steps := alike, 0; len(rounds) > 1 && steps < walkSteps; steps++ {
@@ -126,33 +126,44 @@ func (s *search) examine(fuel int64) {
 }
 
 // lookalikes returns r, and the rounds that show the same although its last step drew other values.
+// It measures only rounds that differ in as few draws as possible, because one draw may decide the
+// prize and another, independent one the work.
 func (s *search) lookalikes(r *round) []*round {
 	list := []*round{r}
-	try := func(from *round, change func(values []uint32)) {
+	try := func(from *round, change func(values []uint32)) (added bool) {
 		if s.spent >= s.limit {
-			return
+			return false
 		}
 		move := from.step
 		move.Values = slices.Clone(move.Values)
 		change(move.Values)
-		if other := s.play(r.before, move, s.random.Uint64()); other != nil && other.shown == r.shown {
+		other := s.play(r.before, move, s.random.Uint64())
+		if added = other != nil && other.shown == r.shown; added {
 			list = append(list, other)
 		}
+		return added
 	}
+	changesAlone := map[int]bool{}
 	for i, d := range slices.Backward(r.draws) { // prizes are usually drawn last
+		known := len(list)
 		for _, value := range s.otherValues(d) {
 			try(r, func(values []uint32) { values[i] = value })
 		}
+		changesAlone[i] = len(list) > known
+		s.measure(append([]*round{r}, list[known:]...))
 	}
 	// One draw may cover up the change of another, as the noise in a hint does.
 	for range min(s.width, 64) * 4 {
-		if from := list[s.random.IntN(len(list))]; len(from.draws) > 1 {
-			try(from, func(values []uint32) {
-				for range 2 {
-					i := s.random.IntN(len(values))
-					values[i] = s.random.Uint32N(from.draws[i].Bound)
-				}
-			})
+		from := list[s.random.IntN(len(list))]
+		if len(from.draws) < 2 {
+			continue
+		}
+		i, j := s.random.IntN(len(from.draws)), s.random.IntN(len(from.draws))
+		added := try(from, func(values []uint32) {
+			values[i], values[j] = s.random.Uint32N(from.draws[i].Bound), s.random.Uint32N(from.draws[j].Bound)
+		})
+		if independent := i != j && changesAlone[i] && changesAlone[j]; added && !independent {
+			s.measure([]*round{from, list[len(list)-1]})
 		}
 	}
 	return list
@@ -195,7 +206,8 @@ func (s *search) advance(rounds []*round) (next []*round) {
 			}
 		}
 		for _, shown := range sights {
-			if alike := s.compare(byShown[shown]); len(alike) > 1 && shown != "" {
+			s.measure(byShown[shown])
+			if alike := s.distinct(byShown[shown]); len(alike) > 1 && shown != "" {
 				if candidates++; s.random.IntN(candidates) == 0 {
 					next = alike
 				}
@@ -219,26 +231,31 @@ func (s *search) moves(offered []string) (list []roundscript.Step) {
 	return list
 }
 
-// compare notes the gap between the last steps of rounds that look alike, and returns one round for each state.
-func (s *search) compare(rounds []*round) (distinct []*round) {
+// distinct returns one of the rounds for each state, and counts them as compared.
+func (s *search) distinct(rounds []*round) (distinct []*round) {
 	seen := map[string]bool{}
 	for _, r := range rounds {
 		if !seen[string(r.next.State)] {
 			seen[string(r.next.State)], distinct = true, append(distinct, r)
 		}
 	}
-	if len(distinct) < 2 {
-		return distinct
-	}
 	s.Comparisons += len(distinct) - 1
+	return distinct
+}
+
+// measure notes the gap between the last steps of rounds that look alike.
+func (s *search) measure(rounds []*round) {
 	byWork := func(a, b *round) int { return cmp.Compare(a.work, b.work) }
 	slow := slices.MaxFunc(rounds, byWork)
-	fast := slices.MinFunc(slices.DeleteFunc(slices.Clone(rounds), func(r *round) bool { return bytes.Equal(r.next.State, slow.next.State) }), byWork)
+	others := slices.DeleteFunc(slices.Clone(rounds), func(r *round) bool { return bytes.Equal(r.next.State, slow.next.State) })
+	if len(others) == 0 {
+		return
+	}
+	fast := slices.MinFunc(others, byWork)
 	gap := Gap{Fuel: slow.work - fast.work, Refused: slow.shown == "", Move: slow.step.Move(), Slow: hex.EncodeToString(slow.next.State), Fast: hex.EncodeToString(fast.next.State)}
 	if gap.Measurable() && gap.Exceeds(s.Gap) && s.decisionFollows(slow) {
 		s.Gap, s.Round = gap, slow.script()
 	}
-	return distinct
 }
 
 // decisionFollows reports whether the player can still make use of a secret.
