@@ -16,6 +16,7 @@ const (
 	timedShare     = 100
 	leastTimedFuel = 30_000_000
 	mostTimedFuel  = 5_000_000_000
+	timedOpenings  = 8
 )
 
 // timing checks that the running time of a step does not reveal what a mode hides from its player.
@@ -59,8 +60,32 @@ func (c *checker) searchTiming(ctx context.Context, s *modeState) (found timing.
 	}
 	least := max(leastTimedFuel, int64(c.effort().fuzzed)*int64(c.meanFuel()))
 	fuel := least + int64(min(c.playedFuel()/timedShare/float64(len(c.modes)), mostTimedFuel))
-	err := c.within(ctx, 0, c.simulationProgress, func(ctx context.Context) { found, failed = timing.Search(ctx, c.m, starts, c.cfg.Seed, fuel) })
+	err := c.within(ctx, 0, c.simulationProgress, func(ctx context.Context) {
+		found, failed = timing.Search(ctx, c.m, starts, c.cfg.Seed, fuel)
+		if failed != nil || found.Measurable() || !c.variesStakes() {
+			return
+		}
+		var atLevels timing.Found
+		if atLevels, failed = timing.Skim(ctx, c.m, c.openingsAtLevels(s, starts), c.cfg.Seed, fuel); atLevels.Measurable() {
+			found = atLevels
+		}
+	})
 	return found, errors.Join(err, failed)
+}
+
+// openingsAtLevels repeats the first few starts that open a round at each usual bet level. A later
+// start cannot be moved to another stake, because its state may contain amounts.
+func (c *checker) openingsAtLevels(s *modeState, starts []timing.Start) (list []timing.Start) {
+	stakes := c.usualStakes(s)
+	for _, start := range starts {
+		if opensRound := len(start.State) == 0; !opensRound || len(list) >= timedOpenings*len(stakes) {
+			continue
+		}
+		for _, start.StakeMinor = range stakes {
+			list = append(list, start)
+		}
+	}
+	return list
 }
 
 // solvedGap returns the widest gap that the exact solver met. complete is set if it met all states that look alike.
@@ -87,7 +112,7 @@ func (c *checker) reportTiming(s *modeState, found timing.Found) {
 	if complete {
 		examined = "between any states that look alike"
 		if c.variesStakes() {
-			examined += " at the smallest stake, and most other stakes were not examined"
+			examined += " at the smallest stake, or in a small sample at the usual bet levels"
 		}
 	}
 	switch {

@@ -153,3 +153,18 @@ func TestCheck_RunningTimeNamesTheStakeThatWasCovered(t *testing.T) {
 		t.Errorf("%+v", got)
 	}
 }
+
+func TestCheck_RunningTimeRevealsAPrizeAtOneStake(t *testing.T) {
+	tier.CI(t)
+	t.Parallel()
+	asked := tiny.Equal(tiny.Add(held, tiny.I32(3)), tiny.Load(tiny.Choice))
+	isRigged := tiny.Equal(stake, tiny.I32(7500))
+	x := doors(hides(tiny.Draw(3)), slowIf(tiny.Times(asked, isRigged), 1000), nil)
+	change := x.change
+	x.change = func(g *tiny.Game) { change(g); g.Manifest.UnitStake = 0 }
+	cfg := x.settings(t)
+	cfg.MarginRTP = "0.2"
+	if got := named(t, run(t, cfg), "timing"); got.Verdict != gate.Unproved {
+		t.Errorf("%+v", got)
+	}
+}

@@ -22,6 +22,7 @@ const (
 	walkSteps = 256
 	// Every choice of an action is tried if it has at most leastChoices, or as many as the search is wide.
 	leastChoices = 64
+	narrowWidth  = 4
 	// startShare limits the part of the budget that one start can use.
 	startShare = 8
 )
@@ -43,6 +44,16 @@ type Found struct {
 // all of them. Any two such states go back to one step that drew differently, so the starts should
 // come from every path. Earlier ones get more attention. The result depends only on the arguments.
 func Search(ctx context.Context, m *gamelogic.Module, starts []Start, seed uint64, fuel int64) (Found, error) {
+	// A narrow search reaches many starts, and a wide one finds a rare prize.
+	return searchWith(ctx, m, starts, seed, fuel, []int{narrowWidth, 64, 4096})
+}
+
+// Skim is like Search, but spends all the fuel on a narrow search of many starts.
+func Skim(ctx context.Context, m *gamelogic.Module, starts []Start, seed uint64, fuel int64) (Found, error) {
+	return searchWith(ctx, m, starts, seed, fuel, []int{narrowWidth})
+}
+
+func searchWith(ctx context.Context, m *gamelogic.Module, starts []Start, seed uint64, fuel int64, widths []int) (Found, error) {
 	sim, err := m.NewSimulator(ctx)
 	if err != nil {
 		return Found{}, err
@@ -50,8 +61,6 @@ func Search(ctx context.Context, m *gamelogic.Module, starts []Start, seed uint6
 	defer sim.Close()
 	s := &search{sim: sim, manifest: m.Manifest(), script: gamelogic.NewScript()}
 	s.random = rand.New(rand.NewPCG(seed, 0)) //nolint:gosec // it never affects a payout
-	// A narrow search reaches many starts, and a wide one finds a rare prize.
-	widths := []int{4, 64, 4096}
 	for i, width := range widths {
 		end := fuel / int64(len(widths)) * int64(i+1)
 		for _, start := range starts {
