@@ -230,7 +230,7 @@ func (b *backupRestore) printOutline(out io.Writer, job *restore.Job, plan provi
 	fmt.Fprintf(table, "Restore of cluster %s as %s, into %s\n\nsigner\t%s\n", o.Cluster, plan.Cluster, b.Out, o.Signer)
 	fmt.Fprintf(table, "backup complete up to\t%s (UTC)\n", restore.TimeText(o.RestorePointMS))
 	if o.TimeMS != 0 {
-		fmt.Fprintf(table, "undo operations after\t%s (UTC, shard time)\n", restore.TimeText(o.TimeMS))
+		fmt.Fprintf(table, "undo operations after\t%s (UTC) in shard time\n", restore.TimeText(o.TimeMS))
 	}
 	fmt.Fprintf(table, "voters\t%s\n\nSHARD\tHOME\tSNAPSHOT\tREPLAY\tSEGMENTS\tLAST SEQUENCE\n", strings.Join(plan.AllVoters(), ", "))
 	homes := map[uint32]string{}
