@@ -78,15 +78,15 @@ func (s *Shard) buildsOf(g *game) GameBuilds {
 		StakeLimits: slices.Clone(r.StakeLimits),
 	}
 	_, v.LiveQuarantined = s.quarantined[r.Live.Digest]
-	v.Tallies = s.talliesOf(r.Live.Digest)
+	v.Tallies = s.talliesOf(&r.Live)
 	if r.Canary != nil {
 		c := r.Canary.clone()
 		v.Canary = &c
 		_, v.CanaryQuarantined = s.quarantined[c.Digest]
-		v.Tallies = append(v.Tallies, s.talliesOf(c.Digest)...)
+		v.Tallies = append(v.Tallies, s.talliesOf(&c)...)
 	}
 	for _, b := range s.heldBack(r) {
-		v.Pinned, v.Tallies = append(v.Pinned, b.clone()), append(v.Tallies, s.talliesOf(b.Digest)...)
+		v.Pinned, v.Tallies = append(v.Pinned, b.clone()), append(v.Tallies, s.talliesOf(b)...)
 	}
 	slices.SortFunc(v.Tallies, func(a, b Tally) int { return tallyKey{a.Digest, a.Mode}.compare(tallyKey{b.Digest, b.Mode}) })
 	return v

@@ -44,7 +44,7 @@ const (
 	// keep the others from being counted.
 	cohortMostMS = 60 * 60 * 1000
 	// maxTallies limits the number of module and mode pairs for which a shard keeps
-	// round statistics. Each takes about 300 bytes.
+	// round statistics, unless more are in play. Each takes about 300 bytes.
 	maxTallies = 4096
 	// linkStep is the fan-out of a wallet's skip list in the journal, and linkLevels
 	// is its number of levels; see links.go.

@@ -9,6 +9,9 @@ import (
 	"strings"
 )
 
+// versionAllTallies is the first version that keeps the tallies of every module in play.
+const versionAllTallies = 11
+
 // Classes is the number of histogram buckets for a round's return, which is its win
 // divided by its cost.
 const Classes = 15
@@ -132,7 +135,8 @@ func (s *Shard) tally(digest Hash, mode string) *tally {
 }
 
 // forgetTally evicts the least recently updated tally, preferring modules that the
-// shard no longer runs.
+// shard no longer runs. Since version 11 it evicts only those, so the tallies of a large
+// catalogue may exceed maxTallies.
 func (s *Shard) forgetTally() {
 	pinned := map[Hash]struct{}{}
 	for _, digest := range s.Pinned() {
@@ -143,7 +147,9 @@ func (s *Shard) forgetTally() {
 		_, usedB := pinned[b.digest]
 		return cmp.Or(boolOrder(usedA, usedB), cmp.Compare(s.tallies[a].lastSeq, s.tallies[b].lastSeq), a.compare(b))
 	})
-	delete(s.tallies, oldest)
+	if _, used := pinned[oldest.digest]; !used || s.version < versionAllTallies {
+		delete(s.tallies, oldest)
+	}
 }
 
 func boolOrder(a, b bool) int {
@@ -165,13 +171,12 @@ func (s *Shard) Tallies() []Tally {
 	return list
 }
 
-func (s *Shard) talliesOf(digest Hash) []Tally {
-	var list []Tally
-	for key, t := range s.tallies {
-		if key.digest == digest {
+// talliesOf returns the tallies of a build's modes.
+func (s *Shard) talliesOf(b *Build) (list []Tally) {
+	for _, mode := range b.Modes {
+		if t := s.tallies[tallyKey{b.Digest, mode.Name}]; t != nil {
 			list = append(list, t.Tally)
 		}
 	}
-	slices.SortFunc(list, func(a, b Tally) int { return strings.Compare(a.Mode, b.Mode) })
 	return list
 }

@@ -246,3 +246,45 @@ func TestBegun_CountsOpenRoundsAsLost(t *testing.T) {
 		t.Errorf("begun %+v, tallies %+v", got, w.s.Tallies())
 	}
 }
+
+func TestTallies_OfEveryModeInPlayAreKeptSinceVersion11(t *testing.T) {
+	for version, want := range map[uint8]int{10: 4096, 11: 65 * 64} {
+		w := newWorld2(t)
+		w.must(&wallet.Activate{Version: version})
+		id := w.open(1, 1<<40)
+		ses := w.session(id, "k", "lines")
+		r := release("lines", 1, gameDigest)
+		r.Live.Modes = nil
+		for m := range 64 {
+			r.Live.Modes = append(r.Live.Modes, wallet.Mode{ID: uint32(m), Name: "m" + decimal(int64(m)), CostX100: 100, MaxWinX: 10})
+		}
+		step := uint64(0)
+		play := func(n byte, staysInPlay bool) {
+			r.RegistrySeq++
+			r.Live.Digest = wallet.Hash{1, n}
+			if other := *r; staysInPlay {
+				other.Game = "other" + decimal(int64(n))
+				w.must(&other)
+			}
+			w.must(r)
+			for _, mode := range r.Live.Modes {
+				step++
+				req := spin(id, ses, step, 10)
+				req.Mode = mode.Name
+				w.must(w.play(req, outcome{}))
+			}
+		}
+		for n := range byte(64) {
+			play(n, true)
+		}
+		play(64, false)
+		play(65, false) // takes the place of the last one
+		if got := len(w.s.Tallies()); got != want {
+			t.Errorf("version %d keeps %d tallies, want %d", version, got, want)
+		}
+		if first, _ := w.s.BuildsOf("other0"); (len(first.Tallies) == 64) != (version == 11) {
+			t.Errorf("version %d keeps %d tallies of the oldest game", version, len(first.Tallies))
+		}
+		restored(t, w.s)
+	}
+}
