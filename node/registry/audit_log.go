@@ -30,24 +30,36 @@ type Event struct {
 	TrustSeq uint64 `json:"trust_seq,omitempty"`
 }
 
-const chunkEvents = 128
-
 // auditLog is an immutable list of events. Successive states share its full chunks, so an
 // append does not copy the history.
 type auditLog struct {
-	full [][]Event
+	full []packedEvents
 	tail []Event
 }
 
 func (l auditLog) len() uint64 { return uint64(len(l.full)*chunkEvents + len(l.tail)) }
 
-// at returns the event with the given Seq, which must be 1 to l.len().
-func (l auditLog) at(seq uint64) Event {
-	chunk, i := (seq-1)/chunkEvents, (seq-1)%chunkEvents
-	if chunk < uint64(len(l.full)) {
-		return l.full[chunk][i]
+// chunk returns the events of a full chunk, or the tail for the index len(l.full).
+func (l auditLog) chunk(index int) []Event {
+	if index == len(l.full) {
+		return l.tail
 	}
-	return l.tail[i]
+	events, err := l.full[index].unpack(index)
+	if err != nil {
+		panic(err) // this process has packed or checked every chunk
+	}
+	return events
+}
+
+// newestFirst returns the events in reverse order.
+func (l auditLog) newestFirst(yield func(Event) bool) {
+	for index := len(l.full); index >= 0; index-- {
+		for _, e := range slices.Backward(l.chunk(index)) {
+			if !yield(e) {
+				return
+			}
+		}
+	}
 }
 
 // with returns the log followed by the events, which it numbers.
@@ -56,7 +68,7 @@ func (l auditLog) with(events ...Event) auditLog {
 	for _, e := range events {
 		e.Seq = l.len() + 1
 		if l.tail = append(l.tail, e); len(l.tail) == chunkEvents {
-			l.full, l.tail = append(l.full, slices.Clone(l.tail)), nil
+			l.full, l.tail = append(l.full, pack(l.tail)), nil
 		}
 	}
 	return l
@@ -66,18 +78,26 @@ func (l auditLog) with(events ...Event) auditLog {
 // registry's voters have the log.
 func (s *State) Events(afterSeq uint64) iter.Seq[Event] {
 	return func(yield func(Event) bool) {
-		for seq := afterSeq; seq < s.log.len(); seq++ {
-			if !yield(s.log.at(seq + 1)) {
-				return
+		for index := int(min(afterSeq, s.log.len()) / chunkEvents); index <= len(s.log.full); index++ {
+			for _, e := range s.log.chunk(index) {
+				if e.Seq > afterSeq && !yield(e) {
+					return
+				}
 			}
 		}
 	}
 }
 
+// EventCount returns the Seq of the audit log's last event.
+func (s *State) EventCount() uint64 { return s.log.len() }
+
 // CountRecent returns how many of the log's latest events since a time have the given actor and action.
 func (s *State) CountRecent(actor, action string, sinceMS int64) (count int) {
-	for seq := s.log.len(); seq > 0 && s.log.at(seq).AtMS >= sinceMS; seq-- {
-		if e := s.log.at(seq); e.Actor == actor && e.Action == action {
+	for e := range s.log.newestFirst {
+		if e.AtMS < sinceMS {
+			break
+		}
+		if e.Actor == actor && e.Action == action {
 			count++
 		}
 	}

@@ -34,8 +34,7 @@ func (n *Note) check() *Refusal {
 
 func (e *editing) note(n *Note) {
 	event := Event{Actor: e.op.Actor, Person: n.Person, Action: n.Action, About: n.About, Reason: n.Reason, Operator: n.Operator}
-	for seq := e.log.len(); seq > 0; seq-- {
-		last := e.log.at(seq)
+	for last := range e.log.newestFirst {
 		event.Seq, event.AtMS, event.Node, event.Outcome = last.Seq, last.AtMS, last.Node, last.Outcome
 		if event != last || max(n.AtMS-last.AtMS, last.AtMS-n.AtMS) > repeatWindowMS {
 			break
