@@ -135,7 +135,10 @@ func (n *Node) startGames() error {
 		}
 		return nil
 	}
-	n.onClose("compiled modules", writeChecksums)
+	n.onClose("compiled modules", func() error {
+		compiled.Trim(len(n.registry.State().Games()))
+		return writeChecksums()
+	})
 	n.onClose("module host", host.Close)
 	sharing := catalog.Sharing{Config: &n.cfg, Registry: n.registry, Trusts: n.policy.Trusts}
 	bulk, err := transport.NewBulk(transport.BulkConfig{Mesh: n.mesh, Source: releases.BulkSource{Blobs: n.blobs}, Policy: sharing, Logger: n.log})

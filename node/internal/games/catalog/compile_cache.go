@@ -9,9 +9,12 @@ import (
 	"fmt"
 	"io/fs"
 	"log/slog"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
+	"time"
 
 	"github.com/edgereel/edgereel/internal/util/durable"
 )
@@ -28,6 +31,12 @@ type CompileCache struct {
 const (
 	compiledSums  = "SHA256SUMS"
 	compiledAside = ".aside"
+)
+
+// A module has a file of instrumented code and one of native code.
+const (
+	filesPerModule = 2
+	spareModules   = 32
 )
 
 // Releases up to v0.6.0 miscompiled many modules on arm64, and did not begin the checksum file
@@ -122,6 +131,32 @@ func (c CompileCache) removeUnverified() error {
 		c.log.Warn("removed files without a checksum from the compile cache", "folder", c.Dir, "count", unlisted)
 	}
 	return errors.Join(err, removeErr)
+}
+
+// Trim deletes the oldest files, and keeps enough for three versions of each game. A file's name does
+// not say which module it is for, so a game that has had no release for long is compiled once more.
+func (c CompileCache) Trim(games int) {
+	if c.Dir == "" || games == 0 { // the node has not read the registry
+		return
+	}
+	written := map[string]time.Time{}
+	err := filepath.WalkDir(c.Dir, func(path string, entry fs.DirEntry, err error) error {
+		if err != nil || entry.IsDir() || strings.HasPrefix(entry.Name(), compiledSums) {
+			return err
+		}
+		info, err := entry.Info()
+		if err == nil {
+			written[path] = info.ModTime()
+		}
+		return err
+	})
+	newestFirst := slices.SortedFunc(maps.Keys(written), func(a, b string) int { return written[b].Compare(written[a]) })
+	for _, path := range newestFirst[min(len(newestFirst), filesPerModule*(3*games+spareModules)):] {
+		err = errors.Join(err, os.Remove(path))
+	}
+	if err != nil {
+		c.log.Warn("could not delete old files from the compile cache", "folder", c.Dir, "error", err)
+	}
 }
 
 // WriteChecksums records the checksums of the files that are in the cache now.

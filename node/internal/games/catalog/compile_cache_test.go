@@ -2,11 +2,13 @@ package catalog
 
 import (
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"log/slog"
 	"os"
 	"path/filepath"
 	"testing"
+	"time"
 )
 
 func TestCompileCache_DiscardsARM64CodeOfEarlierReleases(t *testing.T) {
@@ -41,4 +43,25 @@ func TestCompileCache_DiscardsARM64CodeOfEarlierReleases(t *testing.T) {
 		t.Fatal(err)
 	}
 	open(true)
+}
+
+func TestCompileCache_TrimKeepsTheNewestFiles(t *testing.T) {
+	const files, keptForTwoGames = 100, 76
+	dir, began := t.TempDir(), time.Now().Add(-time.Hour)
+	cache := OpenCompileCache(dir, slog.New(slog.DiscardHandler))
+	path := func(i int) string { return filepath.Join(dir, []string{"", "wazero"}[i%2], fmt.Sprint(files-i)) }
+	for i := range files {
+		at := began.Add(time.Duration(i) * time.Second)
+		if err := errors.Join(os.MkdirAll(filepath.Dir(path(i)), 0o700), os.WriteFile(path(i), nil, 0o600), os.Chtimes(path(i), at, at)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, c := range []struct{ games, kept int }{{0, files}, {6, files}, {2, keptForTwoGames}} {
+		cache.Trim(c.games)
+		for i := range files {
+			if _, err := os.Stat(path(i)); (err == nil) != (i >= files-c.kept) {
+				t.Fatalf("with %d games, file %d: %v", c.games, i, err)
+			}
+		}
+	}
 }
