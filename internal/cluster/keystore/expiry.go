@@ -48,7 +48,7 @@ func (v *View) AuthorityEnd() (end time.Time, known bool) {
 func (s *Store) TokenEnds() map[string]time.Time {
 	type grant struct{ holder, role string }
 	v, now := s.View(), s.now()
-	tokens := slices.DeleteFunc(v.from.record.lastingTokens(), v.inherited())
+	tokens := slices.DeleteFunc(s.Tokens().lastingTokens(v.from.record), v.inherited())
 	if len(s.cfg.Operators) > 0 {
 		tokens = append(tokens, v.firstToken(s.cfg.Operators[0].ID)...)
 	}
@@ -76,6 +76,7 @@ func (s *Store) TokenEnds() map[string]time.Time {
 type issuedToken struct {
 	tenant token.Tenant
 	holder string
+	by     string
 	roles  []string
 	end    time.Time
 	number uint64
@@ -102,9 +103,11 @@ func (e Event) lastingToken() (t issuedToken, is bool) {
 	end, err := time.Parse(time.RFC3339, e.About[until+len(" until "):])
 	t = issuedToken{holder: e.About[:as], roles: strings.Split(e.About[as+len(" as "):until], ","), end: end, number: e.Seq}
 	t.logged, t.tenant = time.UnixMilli(e.AtMS), e.tenantOf(t.holder, t.roles)
-	// Round, because the event is logged slightly after the token is signed.
-	return t, err == nil && end.Sub(t.logged).Round(time.Hour) >= lastingLife
+	return t, err == nil && t.lasts()
 }
+
+// lasts rounds, because the event is logged slightly after the token is signed.
+func (t issuedToken) lasts() bool { return t.end.Sub(t.logged).Round(time.Hour) >= lastingLife }
 
 // nextSigner returns the token signing key that this event activates, if any.
 func (e Event) nextSigner() (keyID string, is bool) {

@@ -20,8 +20,8 @@ type Issued struct {
 }
 
 // Issued returns the token that `cluster init` issued in the name of the first operator, and
-// those that the given events record, except for a cluster from which this one was recovered.
-func (v *View) Issued(operators []config.Operator, events iter.Seq[Event]) iter.Seq[Issued] {
+// those of the log, except for a cluster from which this one was recovered.
+func (v *View) Issued(operators []config.Operator, log TokenLog) iter.Seq[Issued] {
 	return func(yield func(Issued) bool) {
 		if len(operators) > 0 {
 			for _, t := range v.firstToken(operators[0].ID) {
@@ -30,13 +30,9 @@ func (v *View) Issued(operators []config.Operator, events iter.Seq[Event]) iter.
 				}
 			}
 		}
-		signer, inherited := "", v.inherited()
-		for e := range events {
-			if id, is := e.nextSigner(); is {
-				signer = id
-			}
-			t, _ := e.lastingToken()
-			if t.keyID = signer; t.holder != "" && !inherited(t) && !yield(v.describe(t, e.By)) {
+		inherited := v.inherited()
+		for _, t := range log.tokens {
+			if !inherited(t) && !yield(v.describe(t, t.by)) {
 				return
 			}
 		}

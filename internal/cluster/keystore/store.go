@@ -25,6 +25,8 @@ type Store struct {
 	cfg  *config.Config
 	now  func() time.Time
 	view atomic.Pointer[View]
+	// tokens is nil on a node without the audit log.
+	tokens atomic.Pointer[TokenLog]
 	// saved is the Seq of the record on the disk.
 	saved atomic.Uint64
 	// written is the record that SaveRecord stored last. It starts as nil, so every

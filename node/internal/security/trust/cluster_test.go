@@ -29,7 +29,10 @@ type trio struct {
 	wrong  map[string]time.Duration
 }
 
-func newTrio(t *testing.T) *trio {
+func newTrio(t *testing.T) *trio { return newTrioAt(t, 0) }
+
+// newTrioAt activates the given rules of the registry, or those of v0.3.0 for 0.
+func newTrioAt(t *testing.T, rules uint32) *trio {
 	t.Helper()
 	c := &trio{t: t, folder: provision.Folder(t.TempDir()), nodes: map[string]*Service{}, wrong: map[string]time.Duration{}}
 	plan := provision.Plan{Cluster: "test", Shards: 1, Apart: true}
@@ -46,6 +49,7 @@ func newTrio(t *testing.T) *trio {
 	c.registry, err = registry.New(registry.Config{
 		Node: "a", Voters: c.Voters(), Group: soleGroup{machine}, Machine: machine, Mesh: line{}, Now: time.Now, Rand: rand.Reader, Logger: slog.New(slog.DiscardHandler),
 		Members: c.Voters, LedgerVersion: func(context.Context, string) (uint8, error) { return 255, nil },
+		Rules: func(context.Context, string) (uint32, error) { return rules, nil },
 	})
 	c.must(err)
 	t.Cleanup(func() { c.must(c.registry.Close()) })

@@ -11,7 +11,7 @@ import (
 )
 
 // The limits of a brand's own administrators. Each token stays in the audit log, and each
-// revoked name in the trust record, which all brands share.
+// revoked name for a while in the trust record, which all brands share.
 const (
 	maxTokensPerHour = 100
 	maxStaffNames    = 1000
@@ -29,6 +29,11 @@ func errOutranked(holder string) error {
 	return api.RefuseWithHint("wrong_role", "Ask someone who has those rights.", "%s has a token with rights that the token of this call lacks", holder)
 }
 
+// takesName reports whether a token's holder counts towards its brand's maxStaffNames.
+func takesName(t keystore.Issued, now time.Time) bool {
+	return t.Tenant == token.TenantBrand && now.Sub(t.Expires) <= keystore.RevocationLife
+}
+
 // checkDelegated returns an error unless a brand's administrator may issue a token to a member
 // of its staff.
 func checkDelegated(caller, claims token.Claims, issued iter.Seq[keystore.Issued], now time.Time) error {
@@ -39,7 +44,7 @@ func checkDelegated(caller, claims token.Claims, issued iter.Seq[keystore.Issued
 	var recent []time.Time
 	names := map[string]bool{}
 	for t := range issued {
-		if t.Tenant != token.TenantBrand || brandOf(t.Holder) != caller.Operator {
+		if !takesName(t, now) || brandOf(t.Holder) != caller.Operator {
 			continue
 		}
 		// The new token would act under that person's name, and use up their rate limit.
@@ -52,7 +57,7 @@ func checkDelegated(caller, claims token.Claims, issued iter.Seq[keystore.Issued
 	}
 	switch {
 	case len(names) >= maxStaffNames && !names[claims.Holder()]:
-		return api.Refuse("invalid", "an operator can issue tokens under %d names: ask an administrator of the cluster", maxStaffNames)
+		return api.Refuse("invalid", "an operator can issue tokens under %d names, each of which counts until 90 days after its last token expires: ask an administrator of the cluster", maxStaffNames)
 	case len(recent) >= maxTokensPerHour:
 		return api.RefuseFor(recent[0].Add(time.Hour).Sub(now), "rate_limited",
 			"an operator can issue %d tokens an hour: wait, or ask an administrator of the cluster", maxTokensPerHour)

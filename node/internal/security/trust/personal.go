@@ -3,7 +3,6 @@ package trust
 import (
 	"cmp"
 	"context"
-	"iter"
 	"slices"
 	"strings"
 	"time"
@@ -91,26 +90,5 @@ func (s *Service) tokenMessage(t keystore.Issued) *edgereelv1.IssuedToken {
 	return &edgereelv1.IssuedToken{
 		Holder: t.Holder, Roles: t.Roles, Number: t.Number, ExpiresAtMs: t.Expires.UnixMilli(), IssuedBy: t.By, Revoked: t.Revoked,
 		Tenant: string(t.Tenant), NamesBrand: s.knowsOperator(t.Holder),
-	}
-}
-
-// issued returns every token that the cluster has a record of, oldest first.
-func (s *Service) issued(v *keystore.View) iter.Seq[keystore.Issued] {
-	return v.Issued(s.Store.Config().Operators, s.events(v))
-}
-
-// events returns every change to the trust record. Until the audit log is active, only the
-// recent ones in the record itself are known.
-func (s *Service) events(v *keystore.View) iter.Seq[keystore.Event] {
-	state := s.Registry.State()
-	if !state.AtLedger6() {
-		return slices.Values(v.Record().Log)
-	}
-	return func(yield func(keystore.Event) bool) {
-		for e := range state.Events(0) {
-			if e.TrustSeq != 0 && !yield(keystore.Event{Seq: e.TrustSeq, AtMS: e.AtMS, By: e.Actor, Action: e.Action, About: e.About, Operator: e.Operator}) {
-				return
-			}
-		}
 	}
 }

@@ -81,7 +81,7 @@ func (s *Service) rotationStep(ctx context.Context, v *keystore.View, e keystore
 				"this rotation cannot readmit stopped edges, because it began without that or the cluster's upgrade is unfinished")
 		}
 		if kind == keystore.KindTokens && k.State == keystore.Active && s.Registry.State().AtLedger6() {
-			v.ExpireFormerKeys(next, s.Store.Now(), formerLife(req))
+			v.ExpireFormerKeys(next, s.tokens(v), s.Store.Now(), formerLife(req))
 		}
 		k.SinceMS, e.Action = s.Store.Now().UnixMilli(), "key "+k.State
 	}

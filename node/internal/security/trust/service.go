@@ -77,6 +77,9 @@ type Service struct {
 	// checkpointKey is nil until it is first needed. preparing lets one call at a time load it.
 	checkpointKey atomic.Pointer[keystore.CheckpointKey]
 	preparing     singleflight.Group
+	// reading guards eventsRead, the number of audit events that the Store's tokens cover.
+	reading    sync.Mutex
+	eventsRead uint64
 }
 
 // Run runs the background jobs until ctx is done. Each job has its own goroutine, so a
@@ -90,6 +93,7 @@ func (s *Service) Run(ctx context.Context) {
 	jobs.Go(func() { s.repeat(ctx, "admit invited nodes", s.admit) })
 	jobs.Go(func() { s.repeat(ctx, "record the voters", s.recordVoters) })
 	jobs.Go(func() { s.repeat(ctx, "restrict edges", s.restriction()) })
+	jobs.Go(func() { s.repeat(ctx, "read the issued tokens", s.readTokens) })
 	for logged := s.Store.SavedSeq(); ; {
 		state, changed := s.Registry.Changed()
 		if err := s.takeFrom(state); err != nil {
