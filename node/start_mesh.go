@@ -11,6 +11,7 @@ import (
 	"github.com/edgereel/edgereel/internal/cluster/reach"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/internal/mesh/access"
+	"github.com/edgereel/edgereel/node/internal/mesh/meshcall"
 	"github.com/edgereel/edgereel/node/internal/mesh/links"
 	"github.com/edgereel/edgereel/node/internal/mesh/peers"
 	"github.com/edgereel/edgereel/node/internal/security/identity"
@@ -74,7 +75,7 @@ func (n *Node) startTransport() error {
 		n.onClose("heartbeats", n.heartbeats.Close)
 	}
 	n.wg.Go(func() { identity.WatchKeyProviders(n.ctx, n.cfg.SecretFiles, n.tel.Metrics, n.log) })
-	if n.rpc, err = transport.NewRPC(transport.RPCConfig{Mesh: n.mesh, Handler: n.servePeer, TransferMethods: transferMethods, Logger: n.log}); err != nil {
+	if n.rpc, err = transport.NewRPC(transport.RPCConfig{Mesh: n.mesh, Handler: n.servePeer, MaxBodyBytes: meshcall.MaxBytes, TransferMethods: transferMethods, Logger: n.log}); err != nil {
 		return err
 	}
 	n.trunk, err = trunk.New(trunk.Config{

@@ -101,6 +101,7 @@ func (n *Node) startShards() error {
 	n.startReleases()
 	n.startAlarms()
 	n.runUntilClose("jackpots", n.pots.Run)
+	n.startCapacity()
 	return n.startCanary()
 }
 

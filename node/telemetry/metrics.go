@@ -54,6 +54,7 @@ type Metrics struct {
 	sweep    sweepMetrics
 	verdict  *verdictMetrics
 	links    *linkMetrics
+	capacity *capacityMetrics
 	seamless seamlessMetrics
 }
 
@@ -125,6 +126,8 @@ func newMetrics(registry prometheus.Registerer, cfg Config) (*Metrics, error) {
 	all = append(all, m.verdict.create()...)
 	m.links = new(linkMetrics)
 	all = append(all, m.links.create()...)
+	m.capacity = new(capacityMetrics)
+	all = append(all, m.capacity.create()...)
 	all = append(all, m.sweep.create()...)
 	all = append(all, m.seamless.create()...)
 	all = append(all, m.lineage.create()...)

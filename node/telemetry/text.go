@@ -7,7 +7,12 @@ import (
 	"github.com/prometheus/common/expfmt"
 )
 
-// MetricsText returns what /metrics serves, in the Prometheus text format.
+// maxBucketedSeries keeps MetricsText within a response. A histogram has a line for each bucket of
+// each game or brand.
+const maxBucketedSeries = 256
+
+// MetricsText returns what /metrics serves, in the Prometheus text format. A histogram with very
+// many series has only their sums and counts.
 func (t *Telemetry) MetricsText() (string, error) {
 	families, err := withLibraryHelp(t.Registry).Gather()
 	if err != nil {
@@ -15,6 +20,11 @@ func (t *Telemetry) MetricsText() (string, error) {
 	}
 	var text strings.Builder
 	for _, family := range families {
+		for _, metric := range family.GetMetric() {
+			if h := metric.GetHistogram(); h != nil && len(family.GetMetric()) > maxBucketedSeries {
+				h.Bucket = nil
+			}
+		}
 		if _, err := expfmt.MetricFamilyToText(&text, family); err != nil {
 			return "", fmt.Errorf("encode metrics: %w", err)
 		}

@@ -41,6 +41,7 @@ func Diagnose(nodes []Node, revoked []string) []finding.Finding {
 	if len(revoked) > 0 {
 		c.warn("cluster file", "it lists nodes that were revoked or replaced: "+strings.Join(revoked, ", "), updateFile)
 	}
+	c.capacity()
 	c.wideTokens()
 	c.jackpots()
 	c.narrowToken()

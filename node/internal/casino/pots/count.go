@@ -18,7 +18,13 @@ import (
 const MethodReports = "jackpot-reports"
 
 // ServeReports handles a [MethodReports] call.
-func (s *Service) ServeReports() ([]byte, error) { return json.Marshal(s.cfg.Reports()) }
+func (s *Service) ServeReports(body []byte) ([]byte, error) {
+	var req encoding
+	if err := json.Unmarshal(body, &req); err != nil {
+		return nil, fmt.Errorf("read the request for jackpot reports: %w", err)
+	}
+	return req.encode(s.cfg.Reports())
+}
 
 // gather returns one report for each shard whose leader responds, and lists the other shards.
 // Counters only grow, so a deposed leader's report does no harm.
@@ -28,7 +34,7 @@ func (s *Service) gather(ctx context.Context) (reports []wallet.JackpotReport, u
 	var calls sync.WaitGroup
 	for i, voter := range voters {
 		calls.Go(func() {
-			if !s.ask(ctx, callTimeout, voter, MethodReports, nil, &replies[i]) {
+			if !s.ask(ctx, callTimeout, voter, MethodReports, encoding{AcceptsZstd: true}, &replies[i]) {
 				replies[i] = nil
 			}
 		})
@@ -143,7 +149,7 @@ func (s *Service) ask(ctx context.Context, timeout time.Duration, node, method s
 		body, err = s.cfg.Mesh.Call(ctx, node, method, body)
 	}
 	if err == nil {
-		err = json.Unmarshal(body, reply)
+		err = decode(body, reply)
 	}
 	if err != nil {
 		s.cfg.Log.DebugContext(ctx, "a call about jackpots failed", "peer", node, "method", method, "error", err)

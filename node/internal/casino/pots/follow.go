@@ -26,6 +26,8 @@ const leadersHint = "Retry once `edgereel cluster status` shows a leader for the
 var errNoLeader = errors.New("the registry has no leader that this node can reach")
 
 type potsRequest struct {
+	encoding
+
 	// AfterSeq is the Seq of the pots that the caller has.
 	AfterSeq uint64 `json:"after_seq"`
 	// Recount asks the registry's leader to count the shards' contributions first.
@@ -93,7 +95,7 @@ func (s *Service) servePots(body []byte, toVoter bool, recountErr error) ([]byte
 			reply.Pots.Book.Pots = append(reply.Pots.Book.Pots, jackpot.Pot{ID: pot.ID, Total: pot.Total, PaidMinor: pot.PaidMinor, Wins: pot.Wins, LeadMinor: pot.LeadMinor})
 		}
 	}
-	return json.Marshal(reply)
+	return req.encode(reply)
 }
 
 // Current returns the pots of the registry's leader, or this node's if it cannot be reached.
@@ -116,7 +118,7 @@ func (s *Service) follow(ctx context.Context, recount bool) error {
 	if recount {
 		timeout = recountTimeout
 	}
-	req, nodes := potsRequest{AfterSeq: math.MaxUint64, Recount: recount}, []string{reg.Leader()}
+	req, nodes := potsRequest{encoding: encoding{AcceptsZstd: true}, AfterSeq: math.MaxUint64, Recount: recount}, []string{reg.Leader()}
 	if !reg.HasReplica() {
 		req.AfterSeq = reg.State().Pots().Seq
 		nodes = slices.Compact(append([]string{cmp.Or(*s.source.Load(), reg.Leader())}, reg.Presumed()...))

@@ -11,6 +11,9 @@ import (
 	"github.com/edgereel/edgereel/transport"
 )
 
+// MaxBytes limits a request and a response.
+const MaxBytes = 4 << 20
+
 // Mesh sends calls to other nodes. [transport.RPC] implements it.
 type Mesh interface {
 	Call(ctx context.Context, node, method string, body []byte) ([]byte, error)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/internal/cluster/capacity"
 	"github.com/edgereel/edgereel/internal/cluster/keystore"
 	"github.com/edgereel/edgereel/node/audit"
 	"github.com/edgereel/edgereel/wallet"
@@ -18,6 +19,11 @@ import (
 const maxHolds = 250
 
 var holdName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
+
+// Measure records the use of the limit on holds.
+func Measure(usage capacity.Usage, r *keystore.Retention) {
+	usage.Of(capacity.LegalHolds, maxHolds)("the cluster", int64(len(r.Holds)))
+}
 
 // PlaceHold adds a legal hold.
 func (s *Service) PlaceHold(ctx context.Context, req *edgereelv1.PlaceHoldRequest) (*edgereelv1.PlaceHoldResponse, error) {
