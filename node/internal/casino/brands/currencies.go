@@ -21,25 +21,14 @@ func (s *Store) CheckCurrency(ctx context.Context, operator, code string) error 
 	if _, ok := s.Registered(operator).Currency(code); ok {
 		return nil
 	}
-	if s != nil && wallet.ValidCurrencyCode(code) && s.addedRecently(ctx, operator, code) {
+	added := func(o *wallet.Operator) bool {
+		_, ok := o.OwnCurrency(code)
+		return ok
+	}
+	if s != nil && wallet.ValidCurrencyCode(code) && s.anyCopyHas(ctx, operator, added) {
 		return nil
 	}
 	return api.Refuse("unknown_currency", "operator %s has no currency %.16q", operator, code)
-}
-
-// addedRecently finds a currency that this node's copy of the registry lacks, because that copy
-// is lagging or was restored from an older backup than the shards.
-func (s *Store) addedRecently(ctx context.Context, operator, code string) bool {
-	has := func(o wallet.Operator) bool {
-		_, ok := o.OwnCurrency(code)
-		return ok && o.Operator == operator
-	}
-	if s.InShards != nil && slices.ContainsFunc(s.InShards(ctx), has) {
-		return true
-	}
-	s.Registry.CatchUp(ctx)
-	_, ok := s.Registered(operator).OwnCurrency(code)
-	return ok
 }
 
 func checkCurrency(o *wallet.Operator, code string) error {

@@ -11,12 +11,12 @@ import (
 )
 
 // IsSeamless reports whether an operator keeps its players' balances. If the caller expects that,
-// a lagging copy of the registry catches up first. s may be nil.
+// it looks further than this node's copy of the registry. s may be nil.
 func (s *Store) IsSeamless(ctx context.Context, operator string, expected bool) bool {
-	if s != nil && expected && !s.Registered(operator).Seamless() {
-		s.Registry.CatchUp(ctx)
+	if s == nil {
+		return false
 	}
-	return s.Registered(operator).Seamless()
+	return s.Registered(operator).Seamless() || expected && s.anyCopyHas(ctx, operator, (*wallet.Operator).Seamless)
 }
 
 // setSeamless makes a new operator seamless, or lets this cluster call its wallet.

@@ -75,6 +75,18 @@ func (s *Store) Registered(operator string) *wallet.Operator {
 	return s.Registry.State().Operator(operator)
 }
 
+// anyCopyHas looks for a setting that is never taken back, and that this node's copy of the registry
+// lacks. That copy may be lagging, or restored from an older backup than the shards. After a restart
+// it is out of date until the registry has a leader, while the shards may serve already.
+func (s *Store) anyCopyHas(ctx context.Context, operator string, has func(*wallet.Operator) bool) bool {
+	inShard := func(o wallet.Operator) bool { return o.Operator == operator && has(&o) }
+	if s.InShards != nil && slices.ContainsFunc(s.InShards(ctx), inShard) {
+		return true
+	}
+	s.Registry.CatchUp(ctx)
+	return has(s.Registered(operator))
+}
+
 // List returns all operators by name. Without a quorum, the list may be out of date.
 func (s *Store) List(ctx context.Context) []*wallet.Operator {
 	s.Registry.CatchUp(ctx)
