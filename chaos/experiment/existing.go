@@ -18,6 +18,7 @@ import (
 	"github.com/edgereel/edgereel/chaos/outside"
 	"github.com/edgereel/edgereel/chaos/scenario"
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/internal/cluster/ports"
 	"github.com/edgereel/edgereel/internal/util/termtext"
 	"github.com/edgereel/edgereel/internal/util/wait"
 )
@@ -36,6 +37,10 @@ type existing struct {
 	startSeq map[uint32]uint64
 	// homeOf has each shard's home region.
 	homeOf map[uint32]string
+	// advertised has the nodes' TCP ports, and watched those that the run checks.
+	advertised []ports.Port
+	watched    []*watchedPort
+	scope      scope
 	// ask makes the calls that are not recorded in the history.
 	ask *client.Client
 	// hold is outside.Hold, except in tests that run in virtual time.
@@ -87,6 +92,9 @@ func (in *existing) begin(ctx context.Context) (err error) {
 	in.observer, in.overlapped = newObserver(), make(chan *tracker, len(in.rehearsal.Faults))
 	for _, n := range in.Nodes {
 		in.work.Go(func() { in.observer.poll(background, in.ask, n.Name, in.Token) })
+	}
+	for _, p := range in.watched {
+		in.work.Go(func() { p.poll(background) })
 	}
 	return nil
 }
@@ -183,10 +191,11 @@ const healLimit = 5 * time.Minute
 // fault injected through a node's API expires when the runner stops renewing it.
 func (in *existing) make(ctx context.Context, i scenario.Injection, nodes []string) (effect, error) {
 	var made effect
+	in.scope.add(nodes)
 	stopTracking := func() {}
 	if in.needsEvidence(i) {
 		t := in.track(i, nodes)
-		made.seen, made.confirm, stopTracking = t.describe, t.confirm, t.stop
+		made.seen, made.showed, made.confirm, stopTracking = t.describe, t.showed, t.confirm, t.stop
 	}
 	heals := make([]func(context.Context) error, len(nodes))
 	made.heal = func(ctx context.Context) error {

@@ -68,6 +68,8 @@ type Timeline struct {
 	Lag []LagSample `json:"lag,omitempty"`
 	// Observed is the part of the layout that the nodes reported. It is missing up to v0.6.0.
 	Observed Layout `json:"observed,omitzero"`
+	// Ports is set for an existing cluster. It is missing up to v0.7.0.
+	Ports []Port `json:"ports,omitempty"`
 }
 
 // Kinds of events.
@@ -102,6 +104,8 @@ type Event struct {
 	Text  string   `json:"text,omitempty"`
 	// Packets is the number of packets that a link fault affected.
 	Packets uint64 `json:"packets,omitempty"`
+	// ShowedNS is for how long the other nodes reported a fault of an existing cluster. It is set for EventHeal.
+	ShowedNS int64 `json:"showed_ns,omitempty"`
 	// LeaderlessNS is how long no node had reported itself as the shard's leader
 	// before this event.
 	LeaderlessNS int64 `json:"leaderless_ns,omitempty"`

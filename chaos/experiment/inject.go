@@ -26,6 +26,7 @@ var ErrNotHere = errors.New("cannot be injected into processes")
 //     violation, or "".
 //   - packets: returns how many packets a network fault has affected.
 //   - seen: optional. It is called after heal, and describes how the fault showed in the cluster.
+//   - showed: set along with seen. It returns for how long the fault showed on every node.
 //   - confirm: set along with seen. It returns an error unless the fault showed and has ended.
 type effect struct {
 	says    string
@@ -33,6 +34,7 @@ type effect struct {
 	watch   func(ctx context.Context) string
 	packets func() uint64
 	seen    func() string
+	showed  func() time.Duration
 	confirm func(ctx context.Context) error
 }
 

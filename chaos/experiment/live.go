@@ -102,13 +102,15 @@ func (in *existing) rehearse(ctx context.Context) (*Rehearsal, error) {
 	if err := in.inspectBrand(ctx); err != nil {
 		return nil, err
 	}
+	in.inspectPorts(ctx)
 	return &Rehearsal{Schema: Schema, Cluster: in.cluster, Scenario: in.run.cfg.Scenario.Name, Faults: plan, Money: in.money(), Warnings: in.warnings}, nil
 }
 
 // Live runs a scenario on an existing cluster and computes the verdict in the same way
 // as Run. The confirm argument must be the cluster's name, as a protection against
 // injecting faults into the wrong cluster. If the scenario has no method, Live watches for
-// faults that somebody else injects.
+// faults that somebody else injects. If ctx is canceled during the run, Live returns an error
+// along with the result of what has happened until then.
 func Live(ctx context.Context, cfg Config, e Existing, confirm string) (*Result, error) {
 	in, err := connectExisting(ctx, cfg, e)
 	if err != nil {
@@ -137,9 +139,10 @@ func (in *existing) live(ctx context.Context, confirm string) (result *Result, e
 	outcome := "no verdict"
 	if err == nil {
 		outcome = string(result.Verdict)
-	} else if errors.Is(err, context.Canceled) {
+	}
+	if in.run.interrupted != nil || errors.Is(err, context.Canceled) {
 		outcome = "interrupted"
-		err = fmt.Errorf("the run was interrupted (%w); %s", err, in.healing())
+		err = fmt.Errorf("the run was interrupted (%w); %s", errors.Join(in.run.interrupted, err), in.healing())
 	}
 	in.logEnd(context.WithoutCancel(ctx), outcome)
 	return result, err

@@ -3,6 +3,7 @@ package experiment
 import (
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -52,6 +53,8 @@ type gameDay struct {
 	voters  []*nodes.Node
 	// onProgress receives the runs' messages.
 	onProgress func(string)
+	// blocked has what the runner cannot reach: everything, or "tcp ADDRESS".
+	blocked sync.Map
 }
 
 func simulateGameDay(t *testing.T, test func(*testing.T, *gameDay)) {
@@ -63,7 +66,12 @@ func simulateGameDayOn(t *testing.T, planText string, test func(*testing.T, *gam
 	t.Helper()
 	tier.CI(t)
 	loopback.Simulate(t, func(t *testing.T) {
-		g, dir := &gameDay{t: t, ctx: loopback.Context(t), onProgress: func(string) {}}, t.TempDir()
+		g, dir := &gameDay{t: t, onProgress: func(string) {}}, t.TempDir()
+		g.ctx = loopback.WithFirewall(loopback.Context(t), func(network, address string) bool {
+			_, all := g.blocked.Load(everything)
+			_, one := g.blocked.Load(network + " " + address)
+			return all || one
+		})
 		g.must(os.WriteFile(filepath.Join(dir, "plan.yaml"), []byte(planText), 0o600))
 		plan, err := provision.ReadPlan(filepath.Join(dir, "plan.yaml"))
 		g.must(err)
@@ -75,6 +83,8 @@ func simulateGameDayOn(t *testing.T, planText string, test func(*testing.T, *gam
 		for i, n := range plan.Nodes[:3] {
 			cfg, err := cluster.Load(plan.Nodes[i+1].Node)
 			g.must(err)
+			cfg.Browser = config.Browser{Address: fmt.Sprint("127.0.0.1:", 8000+i), Cert: cfg.Identity.Cert, Key: cfg.Identity.Key}
+			cfg.Peers[i+1].Browser = "https://" + cfg.Browser.Address
 			g.configs, g.access.Nodes = append(g.configs, cfg), append(g.access.Nodes, client.Node{Name: n.Node, Region: n.Region, Address: n.Public})
 		}
 		g.voters = nodes.Launcher{}.Start(t, g.configs...)
@@ -182,7 +192,7 @@ func TestLive_JudgesOnlyVisibleFaults(t *testing.T) {
 	}{
 		"cut":          {"cut", 0, cutPath, Pass, "eu-west-1 was cut off", false},
 		"nothing":      {"black_hole", 0, usualPath, Aborted, invisible, false},
-		"another node": {"cut", 1, cutPath, Aborted, invisible, true},
+		"another node": {"cut", 1, cutPath, Aborted, "selects only eu-west-1, but us-east-1", true},
 		"delay":        {delay, 0, simnet.Path{Delay: usualPath.Delay + 50*time.Millisecond}, Pass, "slow to reach", true},
 		"no delay":     {delay, 0, usualPath, Aborted, invisible, true},
 		"loss":         {loss, 0, simnet.Path{Delay: usualPath.Delay, Loss: 0.15}, Pass, "losing packets", true},
@@ -195,7 +205,9 @@ func TestLive_JudgesOnlyVisibleFaults(t *testing.T) {
 			simulateGameDay(t, func(_ *testing.T, g *gameDay) {
 				r, err := g.command(g.ctx, "method: [{select: region=eu-west, for: 10s, fault: "+tc.fault+"}]", func() { g.setLinks(tc.voter, tc.path) }, g.restoreLinks)
 				g.must(err)
-				g.wantVerdict(r, tc.verdict, tc.says)
+				if g.wantVerdict(r, tc.verdict, tc.says); tc.verdict == Pass && r.Faults[0].ShowedSeconds == 0 {
+					g.t.Errorf("the fault is %+v", r.Faults[0])
+				}
 				g.wantTidy(string(tc.verdict))
 			})
 		})
@@ -220,7 +232,7 @@ func TestLive_TidiesUpAfterAnInterrupt(t *testing.T) {
 	simulateGameDay(t, func(t *testing.T, g *gameDay) {
 		ctx, interrupt := context.WithCancel(g.ctx)
 		defer interrupt()
-		_, err := g.command(ctx, "method: [{fault: cut, select: region=eu-west, for: 10m}]", func() {
+		r, err := g.command(ctx, "method: [{fault: cut, select: region=eu-west, for: 10m}]", func() {
 			if _, err := Live(g.ctx, g.config("length: 1s"), g.as("acme"), "prod"); !errors.Is(err, ErrBusy) {
 				t.Errorf("a run of another brand: %v", err)
 			}
@@ -232,6 +244,9 @@ func TestLive_TidiesUpAfterAnInterrupt(t *testing.T) {
 		}, g.restoreLinks)
 		if !errors.Is(err, context.Canceled) || !strings.Contains(err.Error(), "all faults have been healed") {
 			t.Error(err)
+		}
+		if g.wantVerdict(r, Aborted, "the run was interrupted"); len(r.Reasons) != 1 || len(r.Faults) != 1 || len(r.Invariants) == 0 {
+			t.Errorf("the reasons are %q, with %d faults and %d invariants", r.Reasons, len(r.Faults), len(r.Invariants))
 		}
 		g.wantTidy("interrupted")
 	})

@@ -11,11 +11,16 @@ import (
 // faults injects the scenario's faults or watches for somebody else's, and returns how far they
 // have delayed the schedule.
 func (in *existing) faults(ctx context.Context, abort context.CancelCauseFunc, began time.Time) time.Duration {
+	stopGuard := untilHealed(ctx, func(guarding context.Context) error {
+		in.guardScope(guarding, abort)
+		return nil
+	})
+	defer func() { _ = stopGuard(ctx) }()
 	switch {
 	case !in.mayInject(ctx):
 		abort(nil)
 	case len(in.run.cfg.Scenario.Method) == 0:
-		in.watch(ctx)
+		in.watch(ctx, abort)
 	case in.oneAtATime():
 		return in.run.inTurn(ctx, abort, began)
 	default:
@@ -62,7 +67,7 @@ func (in *existing) oneAtATime() bool {
 	return true
 }
 
-// mayInject waits until every node is healthy. If it returns false, the timeline has the reason.
+// mayInject waits until every node is healthy and has its ports open. If it returns false, the timeline has the reason.
 func (in *existing) mayInject(ctx context.Context) bool {
 	r := in.run
 	r.mu.Lock()
@@ -82,10 +87,12 @@ func (in *existing) mayInject(ctx context.Context) bool {
 				return v.GetNode() + " is not healthy: " + v.GetProblem()
 			}
 		}
-		return ""
+		return in.closedPort(r.names())
 	})
 	if problem != "" {
 		r.event(Event{Kind: EventAbort, Text: "it is not safe to inject a fault, because " + problem})
+		return false
 	}
-	return problem == ""
+	in.scope.reset()
+	return true
 }

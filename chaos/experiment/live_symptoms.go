@@ -60,6 +60,20 @@ func (all statuses) restarted(node string, before statuses) bool {
 	return was != nil && is.GetOccasion() == "start" && is.GetMeasuredAtMs() != was.GetMeasuredAtMs()
 }
 
+// interruptedSince reports whether every node has restarted, or every shard has held an election.
+func (all statuses) interruptedSince(before statuses) bool {
+	allRestarted := len(before) > 0
+	for node := range before {
+		allRestarted = allRestarted && all.restarted(node, before)
+	}
+	terms := map[uint32]uint64{}
+	for _, g := range all.groups() {
+		terms[g.shard] = g.term
+	}
+	keptItsTerm := func(g group) bool { return g.shard != registryGroup && terms[g.shard] <= g.term }
+	return allRestarted || len(before) > 0 && !slices.ContainsFunc(before.groups(), keptItsTerm)
+}
+
 func (all statuses) link(from, to string) *edgereelv1.MeshLink {
 	for _, l := range all[from].GetLinks() {
 		if l.GetPeer() == to {

@@ -24,8 +24,13 @@ const (
 // needsEvidence reports whether a fault must show in the nodes' statuses. A node confirms a call to
 // its fault API itself, and the kernel confirms a signal whose effect may be too short to show.
 func (in *existing) needsEvidence(i scenario.Injection) bool {
+	return !injectedByNode(i.Fault) && (!in.sendsSignals() || i.For >= noticedWithin)
+}
+
+// sendsSignals reports whether the faults are signals to local processes.
+func (in *existing) sendsSignals() bool {
 	_, local := in.Adapter.(outside.Local)
-	return !injectedByNode(i.Fault) && (in.Inject != "" || !local || i.For >= noticedWithin)
+	return local && in.Inject == ""
 }
 
 // tracker collects the evidence that a fault has had an effect on each of its nodes.
@@ -40,6 +45,8 @@ type tracker struct {
 	// streak counts each node's latest samples with a symptom, and longest is its maximum.
 	streak, longest map[string]int
 	seen            map[string]string
+	// silent counts the samples in which no node responded.
+	silent int
 }
 
 func (in *existing) track(i scenario.Injection, nodes []string) *tracker {
@@ -62,6 +69,9 @@ func (in *existing) track(i scenario.Injection, nodes []string) *tracker {
 }
 
 func (t *tracker) sample(now statuses) {
+	if len(now) == 0 {
+		t.silent++
+	}
 	symptoms := t.symptoms(now)
 	for _, node := range t.nodes {
 		if t.streak[node]++; symptoms[node] == "" {
@@ -110,6 +120,15 @@ func (t *tracker) describe() string {
 	return strings.Join(texts, " ")
 }
 
+// showed returns the shortest time for which a node showed the fault without a break.
+func (t *tracker) showed() time.Duration {
+	samples := t.longest[t.nodes[0]]
+	for _, node := range t.nodes {
+		samples = min(samples, t.longest[node])
+	}
+	return time.Duration(samples) * pollInterval
+}
+
 // awaitHealing returns an error if the fault still shows. A heal command can succeed without
 // healing, so it waits even if the run is interrupted.
 func (t *tracker) awaitHealing() error {
@@ -133,6 +152,12 @@ func (t *tracker) confirm(ctx context.Context) error {
 		t.in.overlapped <- t
 	} else if err := t.awaitHealing(); err != nil {
 		return err
+	}
+	// If the faults spare a node, guardScope has aborted the run. A local signal needs no further proof.
+	if t.silent >= leastSamples && !t.in.sendsSignals() && ctx.Err() == nil {
+		if err := t.in.confirmBlackout(ctx, t.before); err != nil {
+			return err
+		}
 	}
 	unaffected := slices.DeleteFunc(slices.Clone(t.nodes), func(node string) bool { return t.seen[node] != "" })
 	if len(unaffected) > 0 && ctx.Err() == nil {

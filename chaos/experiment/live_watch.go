@@ -3,6 +3,7 @@ package experiment
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -21,18 +22,34 @@ type watcher struct {
 	// streak counts each node's latest samples with a symptom, and quiet the latest without any.
 	streak map[string]int
 	quiet  int
+	// silent counts the latest samples in which no node responded, and last has each node's status before them.
+	silent int
+	last   statuses
+	// showed counts the samples of the current fault with a symptom.
+	showed int
 	// fault is the current fault if it has nodes, and otherwise the next.
 	fault Event
 }
 
 // watch records faults for the scenario's length, and a little longer if one has not ended.
-func (in *existing) watch(ctx context.Context) {
+func (in *existing) watch(ctx context.Context, abort context.CancelCauseFunc) {
 	length := time.Duration(in.run.cfg.Scenario.Length)
-	w := &watcher{in: in, quietSince: time.Now(), before: in.observer.view(), streak: map[string]int{}, fault: Event{ID: 1}}
+	w := &watcher{in: in, quietSince: time.Now(), before: in.observer.view(), last: statuses{}, streak: map[string]int{}, fault: Event{ID: 1}}
 	in.progress(fmt.Sprintf("watching for %s: inject the fault now, and heal it within that time", length))
 	for wait.For(ctx, pollInterval) {
+		length -= pollInterval
+		now, outOfPatience := in.observer.view(), length <= -in.patience()
+		if len(now) == 0 && !outOfPatience {
+			w.silent++
+			continue
+		}
+		if err := w.judgeSilence(ctx); err != nil && ctx.Err() == nil {
+			in.run.event(Event{Kind: EventAbort, Text: err.Error()})
+			abort(err)
+			break
+		}
 		w.sample(in.observer.view())
-		if length -= pollInterval; length <= 0 && len(w.fault.Nodes) == 0 || length <= -in.patience() {
+		if length <= 0 && len(w.fault.Nodes) == 0 || outOfPatience {
 			break
 		}
 	}
@@ -43,7 +60,24 @@ func (in *existing) watch(ctx context.Context) {
 	}
 }
 
+// judgeSilence decides whether a period in which no node responded was a fault of them all.
+func (w *watcher) judgeSilence(ctx context.Context) error {
+	silent := w.silent
+	if w.silent = 0; silent < leastSamples {
+		return nil
+	}
+	if err := w.in.confirmBlackout(ctx, w.last); err != nil {
+		return err
+	}
+	for _, node := range w.in.run.names() {
+		w.add(node, outside.BlackHole)
+	}
+	w.showed += silent
+	return nil
+}
+
 func (w *watcher) sample(now statuses) {
+	maps.Copy(w.last, now)
 	names := w.in.run.names()
 	w.quiet++
 	for _, node := range names {
@@ -64,11 +98,15 @@ func (w *watcher) sample(now statuses) {
 			w.before[node] = now[node]
 		}
 	}
+	if w.quiet == 0 {
+		w.showed++
+	}
 	if f := w.fault; len(f.Nodes) > 0 && w.quiet >= leastSamples {
 		w.recordStart()
 		f.Kind, f.Text = EventHeal, "(observed, so its kind and times are estimates)"
+		f.ShowedNS = int64(time.Duration(w.showed) * pollInterval)
 		w.in.run.event(f)
-		w.quietSince, w.fault = time.Now(), Event{ID: f.ID + 1}
+		w.quietSince, w.fault, w.showed = time.Now(), Event{ID: f.ID + 1}, 0
 	}
 }
 

@@ -18,6 +18,9 @@ type Outage struct {
 	Nodes     []string `json:"nodes"`
 	AtSeconds float64  `json:"at_s"`
 	Seconds   float64  `json:"seconds"`
+	// ShowedSeconds is for how long the other nodes of an existing cluster reported the fault. They
+	// take a few seconds to notice it. It is missing if that was not measured.
+	ShowedSeconds float64 `json:"showed_s,omitempty"`
 	// RTO is the distribution of the players' recovery times. A player's recovery time is their
 	// longest wait from the injection until the next fault or the end, and at least until the
 	// healing. A wait lasts from a request until the player is served, through all failures.
@@ -82,6 +85,9 @@ func (r *Result) measureFaults() {
 			o := Outage{
 				ID: e.ID, Fault: e.Fault, Nodes: e.Nodes, AtSeconds: time.Duration(e.AtNS - t.BeganNS).Seconds(), Seconds: lasted.length().Seconds(),
 				AckedDuring: acknowledgedWithin(r.Records, period{e.AtNS + int64(settleTime), lasted.until}, 0),
+			}
+			if heal := slices.IndexFunc(later, func(h Event) bool { return h.Kind == EventHeal && h.ID == e.ID }); heal >= 0 {
+				o.ShowedSeconds = time.Duration(later[heal].ShowedNS).Seconds()
 			}
 			o.measure(players, measured)
 			o.gaps(players, measured, lasted.until, leaders)

@@ -103,6 +103,8 @@ type run struct {
 	planID string
 	// down has the nodes that were not running when the load ended.
 	down map[string]string
+	// interrupted is the context's error if it ended the load early.
+	interrupted error
 	// potWatchers has the goroutines that read the jackpots or launch games.
 	potWatchers sync.WaitGroup
 
@@ -188,15 +190,17 @@ func (r *run) perform(ctx context.Context, open func(context.Context) error) (er
 	r.out = history.NewWriter(records)
 	r.begin()
 	waited := busy()
-	played := r.play(ctx)
+	r.play(ctx)
 	r.timeline.BusyPercent = waited()
 	r.timeline.EndedNS = time.Now().UnixNano()
 	r.recorder.Flush()
 	if err := errors.Join(r.out.Close(), records.Close()); err != nil {
 		return fmt.Errorf("write the history: %w", err)
 	}
-	if played != nil {
-		return played
+	if in := r.existing(); in != nil {
+		r.timeline.Ports = in.listPorts()
+	} else if r.interrupted != nil {
+		return r.interrupted // the interrupt has also stopped the nodes
 	}
 	if r.cfg.Scenario.Load.Jackpots {
 		prizes.AwaitIdle(ctx, r.client, r.names(), r.token)
@@ -245,7 +249,7 @@ func (r *run) names() []string {
 
 // play runs the workload, injects the faults and waits for the steady state to return.
 // Cluster failures are recorded in the timeline, not returned.
-func (r *run) play(ctx context.Context) error {
+func (r *run) play(ctx context.Context) {
 	playing, rest := context.WithCancel(ctx)
 	defer rest()
 	looking, stopLooking := context.WithCancel(ctx)
@@ -259,6 +263,9 @@ func (r *run) play(ctx context.Context) error {
 		r.faults(ctx)
 		r.steady(ctx, time.Duration(r.cfg.Scenario.Heal.Within))
 	}
+	if r.interrupted = ctx.Err(); r.interrupted != nil {
+		r.event(Event{Kind: EventAbort, Text: "the run was interrupted"})
+	}
 	rest()
 	err := <-done
 	r.banking.Wait()
@@ -268,12 +275,14 @@ func (r *run) play(ctx context.Context) error {
 	r.potWatchers.Wait()
 	r.orphans(lastLook)
 	r.ended()
+	if r.own {
+		r.interrupted = ctx.Err() // even a late interrupt stops the nodes
+	}
 	if err != nil {
 		// Record the error in the timeline, because the history shows only that a
 		// player stopped, not why.
 		r.event(Event{Kind: EventTrouble, Text: fmt.Sprintf("a player gave up: %v", err)})
 	}
-	return ctx.Err()
 }
 
 // ended records the nodes that are down. All faults are healed by now, so these nodes
@@ -303,19 +312,20 @@ func (r *run) orphans(now time.Time) {
 // steady waits for the steady state, records the outcome and reports whether it was
 // reached.
 func (r *run) steady(ctx context.Context, within time.Duration) bool {
-	ctx, cancel := context.WithTimeout(ctx, within)
+	limited, cancel := context.WithTimeout(ctx, within)
 	defer cancel()
-	for {
+	for ctx.Err() == nil {
 		rate, p99, why := r.meter.judge(r.cfg.Scenario.Hypothesis)
 		if why == "" {
 			r.event(Event{Kind: EventSteady, Text: "the steady state holds", AckedPerSecond: rate, P99MS: milliseconds(p99)})
 			return true
 		}
-		if !wait.For(ctx, pollInterval) {
+		if !wait.For(limited, pollInterval) && ctx.Err() == nil {
 			r.event(Event{Kind: EventNoSteady, Text: fmt.Sprintf("no steady state within %s: %s", within, why)})
-			return false
+			break
 		}
 	}
+	return false
 }
 
 // event appends e to the timeline and reports it as progress.

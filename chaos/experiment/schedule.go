@@ -141,7 +141,7 @@ func (r *run) fault(ctx context.Context, id int, i scenario.Injection, at time.T
 	}
 	event.Kind, event.Text = EventHeal, made.says
 	if made.seen != nil {
-		event.Text = made.seen()
+		event.Text, event.ShowedNS = made.seen(), int64(made.showed())
 	}
 	if made.packets != nil {
 		event.Packets = made.packets()

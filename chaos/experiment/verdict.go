@@ -78,6 +78,8 @@ type Result struct {
 	QuorumLosses []QuorumLoss `json:"quorum_losses,omitempty"`
 	// Behind has a reason for each voter, by name, that did not catch up after the faults.
 	Behind map[string]string `json:"behind,omitempty"`
+	// Ports lists the TCP ports of an existing cluster, and whether the run checked them.
+	Ports []Port `json:"ports,omitempty"`
 	// Seamless is set if the scenario has load.seamless.
 	Seamless *Seamless `json:"seamless,omitempty"`
 	// Jackpots is set if the scenario has load.jackpots.
@@ -141,7 +143,7 @@ func (e *evidence) judge(ctx context.Context) (*Result, error) {
 		Schema: Schema, Scenario: e.scenario.Name, Proves: e.scenario.Proves, Environment: e.environment,
 		Seconds: time.Duration(e.timeline.EndedNS - e.timeline.BeganNS).Seconds(), Reasons: []string{}, Problems: []check.Problem{}, Shards: []verify.Shard{},
 		BusyPercent: e.timeline.BusyPercent, Timeline: e.timeline, Records: e.records,
-		Layout: e.layout(), BeganAtMS: time.Unix(0, e.timeline.BeganNS).UnixMilli(), Played: e.scenario,
+		Layout: e.layout(), BeganAtMS: time.Unix(0, e.timeline.BeganNS).UnixMilli(), Played: e.scenario, Ports: e.timeline.Ports,
 	}
 	r.count(e.records)
 	r.measureFaults()

@@ -2,6 +2,7 @@ package report
 
 import (
 	"cmp"
+	"fmt"
 	"math"
 	"slices"
 	"strings"
@@ -71,5 +72,23 @@ func TestWrite_ClaimsOnlyWhatWasExamined(t *testing.T) {
 	checkPage(t, r, map[string]int{"were healed": 0, ">met<": 0, "nothing was examined": 1})
 	if unhealed := draw(r).Bands[0]; unhealed.X+unhealed.Width != chartWidth {
 		t.Errorf("a fault that was never healed is drawn as %+v", unhealed)
+	}
+}
+
+func TestWrite_SaysWhatAGameDayCovered(t *testing.T) {
+	for showed, brief := range map[float64]bool{3: true, 22: false} {
+		r := &experiment.Result{
+			Verdict: experiment.Pass, Faults: []experiment.Outage{{Fault: "cut", Nodes: []string{"eu-1"}, Seconds: 25, ShowedSeconds: showed}},
+			Ports: []experiment.Port{{Node: "eu-1", Kind: "API", Address: "eu.example:7443", Checked: true}, {Node: "eu-1", Kind: "browser", Checked: !brief}},
+		}
+		var page strings.Builder
+		if err := Write(&page, r); err != nil {
+			t.Fatal(err)
+		}
+		for text, want := range map[string]bool{"eu.example:7443": true, fmt.Sprintf(">%.1f s<", showed): true, "showed for only": brief, "does not cover browsers": brief} {
+			if strings.Contains(page.String(), text) != want {
+				t.Errorf("a fault that showed for %.0f s: want %q: %t", showed, text, want)
+			}
+		}
 	}
 }

@@ -48,7 +48,20 @@ func sentence(r *experiment.Result, operations []operationCount) string {
 	if len(r.Faults) > 0 && len(r.Faults[0].Shards) < r.Layout.Shards {
 		text += fmt.Sprintf(" The recovery times cover only the %d of %d shards that had a test player.", len(r.Faults[0].Shards), r.Layout.Shards)
 	}
-	return text
+	return strings.Join(append([]string{text}, Caveats(r)...), " ")
+}
+
+// Caveats returns a sentence for each way in which a game day covered less than its scenario suggests.
+func Caveats(r *experiment.Result) (sentences []string) {
+	for _, f := range r.Faults {
+		if f.ShowedSeconds > 0 && f.ShowedSeconds < f.Seconds/2 {
+			sentences = append(sentences, fmt.Sprintf("The %s of %s showed for only %.0f of its %.0f s.", f.Fault, strings.Join(f.Nodes, ", "), f.ShowedSeconds, f.Seconds))
+		}
+	}
+	if slices.ContainsFunc(r.Ports, func(p experiment.Port) bool { return !p.Checked }) {
+		sentences = append(sentences, "The verdict does not cover browsers, because the runner reached no browser port.")
+	}
+	return sentences
 }
 
 // operationCount counts the calls of one kind.

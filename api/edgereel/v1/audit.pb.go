@@ -1658,7 +1658,9 @@ type StatusResponse struct {
 	// The rule that decides capped jackpot tiers. It is 0 in the same cases, and 2 for any later rule too.
 	CapRule uint32 `protobuf:"varint,32,opt,name=cap_rule,json=capRule,proto3" json:"cap_rule,omitempty"`
 	// That rule if it is 3 or later, and otherwise 0.
-	LaterCapRule  uint32 `protobuf:"varint,36,opt,name=later_cap_rule,json=laterCapRule,proto3" json:"later_cap_rule,omitempty"`
+	LaterCapRule uint32 `protobuf:"varint,36,opt,name=later_cap_rule,json=laterCapRule,proto3" json:"later_cap_rule,omitempty"`
+	// The URL at which this node serves browsers. Empty if it serves none, or runs v0.7.0 or older.
+	BrowserUrl    string `protobuf:"bytes,45,opt,name=browser_url,json=browserUrl,proto3" json:"browser_url,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1831,6 +1833,13 @@ func (x *StatusResponse) GetLaterCapRule() uint32 {
 		return x.LaterCapRule
 	}
 	return 0
+}
+
+func (x *StatusResponse) GetBrowserUrl() string {
+	if x != nil {
+		return x.BrowserUrl
+	}
+	return ""
 }
 
 // NodeDigests identifies what a node runs. Each digest is a SHA-256 in hexadecimal.
@@ -2878,7 +2887,7 @@ const file_edgereel_v1_audit_proto_rawDesc = "" +
 	"\x04node\x18\x01 \x01(\tR\x04node\"\x0f\n" +
 	"\rDrainResponse\"2\n" +
 	"\rStatusRequest\x12!\n" +
-	"\fwith_metrics\x18\x01 \x01(\bR\vwithMetrics\"\xe3\x05\n" +
+	"\fwith_metrics\x18\x01 \x01(\bR\vwithMetrics\"\x84\x06\n" +
 	"\x0eStatusResponse\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x16\n" +
@@ -2900,7 +2909,9 @@ const file_edgereel_v1_audit_proto_rawDesc = "" +
 	"\x13version_from_source\x18\x1e \x01(\bR\x11versionFromSource\x12%\n" +
 	"\x0edraw_algorithm\x18\x1f \x01(\rR\rdrawAlgorithm\x12\x19\n" +
 	"\bcap_rule\x18  \x01(\rR\acapRule\x12$\n" +
-	"\x0elater_cap_rule\x18$ \x01(\rR\flaterCapRule\"\x83\x01\n" +
+	"\x0elater_cap_rule\x18$ \x01(\rR\flaterCapRule\x12\x1f\n" +
+	"\vbrowser_url\x18- \x01(\tR\n" +
+	"browserUrl\"\x83\x01\n" +
 	"\vNodeDigests\x12\x16\n" +
 	"\x06binary\x18\x01 \x01(\tR\x06binary\x12\x1a\n" +
 	"\bsettings\x18\x02 \x01(\tR\bsettings\x12$\n" +

@@ -104,8 +104,8 @@ func TestLong_GameDay(t *testing.T) {
 	interrupted := startAs("interrupted", "sed 's/for: 20s/for: 10m/' lose-region.yaml >long.yaml\n"+live+"long.yaml --out long --inject '"+cut+"' --heal '"+heal+"'")
 	succeeds(t, start("until ssh eu-west-1 sudo nft list table inet gameday; do sleep 1; done"))
 	signalPID(t, interrupted.pid(), syscall.SIGINT)
-	wantAborted(interrupted, "all faults have been healed", `took back .* wallets\n`)
-	wantOutput(t, succeeds(t, start("ssh eu-west-1 sudo nft list ruleset")), "!gameday")
+	wantAborted(interrupted, "all faults have been healed", `took back .* wallets\n`, `\naborted\. The report is long/report.html`)
+	wantOutput(t, succeeds(t, start("test -s long/report.html; ssh eu-west-1 sudo nft list ruleset")), "!gameday")
 
 	watching := start(strings.Join(strings.SplitAfter(brand, "\n")[2:], "") + strings.Replace(gameDayScript(t, "Watch somebody else's fault"), "length: 5m", "length: 20s", 1))
 	awaitOutput(watching, "watching for")

@@ -45,11 +45,12 @@ brand, so use a brand for tests. Their wallets are emptied at the end.
 The commands of --inject and --heal run once for each selected node, with the variables
 NODE, REGION, FAULT and FAULT_SECONDS. Without them, the nodes must be local processes.
 If the scenario has a length but no method, the run only watches while you inject a
-fault. If a fault has no visible effect, the verdict is aborted.
+fault. The verdict is aborted if a fault has no visible effect, hits other nodes or cuts
+off this machine, or if a node's TCP port is closed.
 
 Every fault is leased: if this process dies or hangs, healing starts within 10 s.
-Ctrl-C heals all faults and aborts the run. The results, the verdict and the exit
-codes are the same as for the run command. See docs/operate/game-day.md.
+Ctrl-C heals all faults, aborts the run and writes its report. The results, the verdict
+and the exit codes are the same as for the run command. See docs/operate/game-day.md.
 
 Examples:
 
@@ -92,6 +93,8 @@ func (c *liveCommand) Run(ctx context.Context, std *streams) error {
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
 	r, err := experiment.Live(ctx, cfg, e, c.Confirm)
 	switch {
+	case errors.Is(err, context.Canceled) && r != nil:
+		fmt.Fprintln(std.err, err)
 	case errors.Is(err, context.Canceled):
 		return &failure{experiment.Aborted.ExitCode(), err}
 	case err != nil:

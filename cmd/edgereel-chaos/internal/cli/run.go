@@ -166,7 +166,7 @@ func printResult(out io.Writer, dir string, r *experiment.Result) {
 	if r.BusyPercent >= busyPercent {
 		fmt.Fprintf(out, "Tasks waited for a CPU during %.0f %% of the run, so the recovery times reflect this machine's load as well as the cluster.\n", r.BusyPercent)
 	}
-	for _, reason := range r.Reasons {
+	for _, reason := range slices.Concat(report.Caveats(r), r.Reasons) {
 		fmt.Fprintln(out, reason)
 	}
 	fmt.Fprintf(out, "%s. The report is %s.\n", r.Verdict, filepath.Join(dir, reportFile))

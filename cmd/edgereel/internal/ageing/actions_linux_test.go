@@ -14,6 +14,7 @@ import (
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
 	"github.com/edgereel/edgereel/internal/casino/reconcile"
 	"github.com/edgereel/edgereel/internal/cluster/provision"
+	"github.com/edgereel/edgereel/internal/testkit/loopback"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
@@ -219,10 +220,8 @@ func (a *aged) diagnose() func() {
 		c, err := admin.Connect(a.Context(), file, a.clientConfig(), admin.Options{Scope: admin.AllNodes})
 		a.must(err)
 		defer c.Close()
-		for _, n := range c.Nodes {
-			a.must(n.Err) // doctor would probe a silent node outside the simulated network
-		}
-		seen := doctor.Look(a.Context(), c)
+		withoutTCP := loopback.WithFirewall(a.Context(), func(string, string) bool { return true }) // as the simulated network is
+		seen := doctor.Look(withoutTCP, c)
 		for _, n := range seen {
 			if n.Metrics == nil || n.Backup == nil {
 				a.Fatalf("doctor saw %+v", n)

@@ -43,12 +43,13 @@ type cluster struct {
 	configs         map[string]config.Config
 	running         map[string]*nodes.Node
 	wallets         []string
-	// faults has the keys "silent ADDRESS", "cut FROM TO", "slow NODE" and "paused NODE".
+	// faults has the keys "silent ADDRESS", "closed ADDRESS", "cut FROM TO", "slow NODE" and "paused NODE".
 	faults sync.Map
 	// clockAhead is added to every node's clock, in nanoseconds.
 	clockAhead atomic.Int64
-	// These apply to the nodes that start next. With servesTCP, a silent node responds over TCP.
-	servesTCP   bool
+	// With servesTCP, a silent node responds over TCP.
+	servesTCP bool
+	// These apply to the nodes that start next.
 	memoryBytes int64
 	newHost     newHost
 }
@@ -142,6 +143,13 @@ func (c *cluster) has(fault ...string) bool {
 
 func (c *cluster) address(name string) string { return c.configs[name].Addresses.Mesh }
 
+// callersNetwork closes the TCP ports that the cluster's faults affect.
+func (c *cluster) callersNetwork() context.Context {
+	return loopback.WithFirewall(loopback.Context(c.t), func(network, address string) bool {
+		return network == "tcp" && (c.has("closed", address) || c.has("silent", address) && !c.servesTCP)
+	})
+}
+
 // faultySocket drops the packets that the cluster's faults affect.
 type faultySocket struct {
 	net.PacketConn
@@ -162,10 +170,6 @@ func (c *cluster) start(name string) error {
 		o.Games, o.NewHost = games.All()[:1], c.newHost
 		o.Now = func() time.Time { return time.Now().Add(time.Duration(c.clockAhead.Load())) }
 		o.FreeBytes = func(string) (free, size uint64, err error) { return 1 << 36, 1 << 37, nil }
-		if !c.servesTCP {
-			c.must(o.Sockets.PublicTCP.Close())
-			o.Sockets.PublicTCP = nil
-		}
 		o.Sockets.Mesh, o.MemoryBytes = faultySocket{o.Sockets.Mesh, c}, c.memoryBytes
 		o.Storage = func(s *storage.Config) {
 			s.NodeCommit = func(_ <-chan struct{}, commit func() error) error { return commit() }
@@ -203,7 +207,7 @@ func (c *cluster) asOperator(limit time.Duration, do func(context.Context, *clie
 	cfg, err := file.ClientConfig()
 	c.must(err)
 	cfg.Budget = limit
-	connected, err := client.New(loopback.Context(c.t), cfg)
+	connected, err := client.New(c.callersNetwork(), cfg)
 	c.must(err)
 	defer connected.Close()
 	ctx, cancel := context.WithTimeout(c.t.Context(), limit)
@@ -224,7 +228,7 @@ func (c *cluster) commit() (err error) {
 
 func (c *cluster) main(args ...string) (code int, stdout, both string) {
 	var out, errs strings.Builder
-	code = cli.Main(loopback.Context(c.t), args, strings.NewReader(""), &out, &errs)
+	code = cli.Main(c.callersNetwork(), args, strings.NewReader(""), &out, &errs)
 	return code, out.String(), out.String() + errs.String()
 }
 

@@ -42,6 +42,7 @@ func Diagnose(nodes []Node, revoked []string) []finding.Finding {
 		c.warn("cluster file", "it lists nodes that were revoked or replaced: "+strings.Join(revoked, ", "), updateFile)
 	}
 	c.capacity()
+	c.closedPorts()
 	c.wideTokens()
 	c.jackpots()
 	c.narrowToken()

@@ -20,6 +20,8 @@ type Node struct {
 	admin.Node
 	// Silence explains why Status is nil.
 	Silence Silence
+	// ClosedPorts is examined only if Status is set.
+	ClosedPorts []ClosedPort
 	// Metrics holds the node's metrics. If it is nil, MetricsErr is the reason.
 	Metrics    *Metrics
 	MetricsErr error
@@ -61,6 +63,8 @@ func Look(ctx context.Context, c *admin.Client) []Node {
 		}
 		if n.Err != nil {
 			work.Go(func() { nodes[i].Silence = whySilent(ctx, n.API, c.Roots, n.Err) })
+		} else {
+			work.Go(func() { nodes[i].ClosedPorts = findClosedPorts(ctx, n) })
 		}
 	}
 	if i := slices.IndexFunc(c.Nodes, func(n admin.Node) bool { return n.Status != nil }); i >= 0 {

@@ -60,6 +60,9 @@ func (s *Service) Status(ctx context.Context, req *edgereelv1.StatusRequest) (*e
 		res.NotReady = append(res.NotReady, r.Name+": "+r.Reason)
 	}
 	res.Digests = s.Digests()
+	if s.Config.Browser.Address != "" {
+		res.BrowserUrl = s.Config.Self().Browser
+	}
 	if gateway.AuditedOperator(ctx) == "" { // the links carry the traffic of all operators
 		res.Links = s.Links()
 	}
