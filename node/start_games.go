@@ -129,15 +129,15 @@ func (n *Node) startGames() error {
 	if err != nil {
 		return fmt.Errorf("start module host: %w", err)
 	}
-	writeChecksums := func() error {
+	writeChecksums := func() {
 		if err := compiled.WriteChecksums(); err != nil {
 			n.log.Warn("could not update the compile cache; the next start will recompile modules", "error", err)
 		}
-		return nil
 	}
 	n.onClose("compiled modules", func() error {
 		compiled.Trim(len(n.registry.State().Games()))
-		return writeChecksums()
+		writeChecksums()
+		return nil
 	})
 	n.onClose("module host", host.Close)
 	sharing := catalog.Sharing{Config: &n.cfg, Registry: n.registry, Trusts: n.policy.Trusts}
@@ -157,7 +157,7 @@ func (n *Node) startGames() error {
 		return fmt.Errorf("load the built-in games: %w", err)
 	}
 	n.onClose("releases", n.releases.Close)
-	_ = writeChecksums() // keeps the built-in games cached if the node crashes
+	writeChecksums() // keeps the built-in games cached if the node crashes
 	suspend := n.cfg.ReleaseChecks.SuspendOverpaying && n.cfg.HasRole(config.RoleVoter)
 	n.alarms = &alarms.Service{Registry: n.registry, Blobs: n.blobs, Suspend: suspend, Metrics: n.tel.Metrics, Log: n.log}
 	n.secrecy = &review.Secrecy{Registry: n.registry.State, Modules: n.releases, Blobs: n.blobs}
