@@ -62,8 +62,20 @@ func (s *Studio) Studios(ctx context.Context) ([]*edgereelv1.Studio, error) {
 
 // Releases lists the releases of a game, or of all games if game is empty.
 func (s *Studio) Releases(ctx context.Context, game string) (*edgereelv1.ListReleasesResponse, error) {
-	request := &edgereelv1.ListReleasesRequest{Game: game}
-	return invoke(ctx, &s.handle, operation{kind: "list_releases", timeout: studioCall}, (*node).ListReleases, request)
+	const pageReleases = 1000
+	all := &edgereelv1.ListReleasesResponse{}
+	for from := ""; ; {
+		request := &edgereelv1.ListReleasesRequest{Game: game, PageReleases: pageReleases, FromGame: from}
+		page, err := invoke(ctx, &s.handle, operation{kind: "list_releases", timeout: studioCall}, (*node).ListReleases, request)
+		if err != nil {
+			return nil, err
+		}
+		all.Releases, all.RegistrySeq = append(all.Releases, page.GetReleases()...), page.GetRegistrySeq()
+		if page.GetNextGame() <= from {
+			return all, nil
+		}
+		from = page.GetNextGame()
+	}
 }
 
 // Release returns a release and its game's rollout progress in each shard.

@@ -308,12 +308,11 @@ func (c *cluster) damage(t *testing.T, i int, digest blobs.Digest) {
 		t.Error("the log does not tell")
 	}
 	poll.Value(t, "the module is back", patience, func(context.Context) (bool, error) {
-		if n.Releases().Game(digest) == nil {
-			return false, fmt.Errorf("%+v", n.Releases().Status())
-		}
-		return true, nil
+		return true, n.Blobs().Verify(digest)
 	})
-	must(t, n.Blobs().Verify(digest))
+	if n.Releases().AwaitGame(t.Context(), digest) == nil { // it was rolled back, so only a replay loads it
+		t.Errorf("the module cannot be loaded: %+v", n.Releases().Status())
+	}
 	for _, m := range c.status(t, i).GetModules() {
 		if m.GetDigest() == digest.String() && (!m.GetLoaded() || m.GetTrouble() != "") {
 			t.Errorf("the status tells of %v", m)

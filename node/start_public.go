@@ -40,7 +40,7 @@ func (n *Node) startPublic() error {
 		Node: n.cfg.Node, Router: n.router, Relay: n.relay, Keys: n.keys, Trust: n.trust, Upgrade: members.UpgradeService{Versions: n.hold, Roster: n.roster, RestrictEdges: n.trust.RestrictEdges, SwitchDraws: n.draws.Switch, SwitchCaps: n.draws.SwitchCaps, Log: n.log},
 		Games: n.games.List, Replica: n.readableReplica, Audit: auditor, ProveRound: auditor.ProveToPlayer, Cluster: n.cluster,
 		RatePerSecond: n.cfg.Limits.RatePerSecond, Burst: n.cfg.Limits.Burst, Now: n.clock.Now, HostNow: n.now, Rand: n.opts.Rand,
-		PinnedGame: n.games.Pinned, Revision: n.games.Revision, Access: n.trust, Policy: n.keys.Policy, ClusterID: n.cfg.Cluster,
+		PinnedGame: n.games.Pinned, OnlyGame: n.games.Only, Revision: n.games.Revision, Access: n.trust, Policy: n.keys.Policy, ClusterID: n.cfg.Cluster,
 		ExposesDraws: n.exposesDraws, FarthestRTT: n.farthestRTT, Metrics: n.tel.Metrics, Logger: n.log,
 		Traffic: n.trafficLimits(n.cfg.Traffic), Limited: n.tel.Metrics.Limited, Pots: n.pots,
 	}

@@ -104,12 +104,22 @@ func (b *Build) clone() Build {
 func (s *Shard) Games() []Catalogue {
 	games := make([]Catalogue, 0, len(s.games))
 	for _, name := range slices.Sorted(maps.Keys(s.games)) {
-		entry := *s.games[name].catalogue()
-		entry.Enabled = s.playable(s.games[name])
-		entry.Modes, entry.StakeLimits = slices.Clone(entry.Modes), slices.Clone(entry.StakeLimits)
+		entry, _ := s.Game(name)
 		games = append(games, entry)
 	}
 	return games
+}
+
+// Game is like [Shard.Games] for one game, and reports whether it exists.
+func (s *Shard) Game(name string) (Catalogue, bool) {
+	g := s.games[name]
+	if g == nil {
+		return Catalogue{}, false
+	}
+	entry := *g.catalogue()
+	entry.Enabled = s.playable(g)
+	entry.Modes, entry.StakeLimits = slices.Clone(entry.Modes), slices.Clone(entry.StakeLimits)
+	return entry, true
 }
 
 // Pinned returns the sorted digests of the modules that this shard's games and open

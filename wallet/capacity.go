@@ -7,6 +7,9 @@ import "math"
 const (
 	MaxOwnCurrencies    = maxCurrencies
 	MaxContributedMinor = maxContributedMinor
+	// MaxOfferedGames and MaxSettingsBytes also apply to an operator.
+	MaxOfferedGames  = maxOfferedGames
+	MaxSettingsBytes = maxSettingsBytes
 )
 
 // HouseExtent says how far an operator's house accounts in one currency are from zero.

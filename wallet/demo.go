@@ -30,7 +30,7 @@ func (s *Shard) NewDemo(open *OpenWallet, game string, balanceMinor int64) (*Sha
 func (s *Shard) UpdateDemo(demo *Shard, operator, game string, nowMS int64) {
 	demo.nowMS = max(demo.nowMS, nowMS)
 	if profile := s.operators[operator]; profile != nil {
-		demo.operators[operator] = new(*profile)
+		demo.setOperator(new(*profile))
 	}
 	g := s.games[game]
 	if g == nil {

@@ -146,8 +146,7 @@ func (o *Operator) apply(s *Shard) (*Result, error) {
 	if err := o.CheckCurrencies(s.operators); err != nil {
 		return nil, err
 	}
-	profile := *o
-	s.operators[o.Operator] = &profile
+	s.setOperator(new(*o))
 	return &Result{Jurisdiction: o.Jurisdiction}, nil
 }
 

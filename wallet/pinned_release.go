@@ -56,12 +56,8 @@ func (o *Release) pinnable(version string) *Build {
 // heldBack returns the replaced builds that are in play only because a catalogue pins them.
 func (s *Shard) heldBack(r *Release) (list []*Build) {
 	for i := range r.Replaced {
-		b := &r.Replaced[i]
-		for _, profile := range s.operators {
-			if profile.PinnedVersion(r.Game) == b.Version && !r.runs(b.Digest) {
-				list = append(list, b)
-				break
-			}
+		if b := &r.Replaced[i]; s.pinnedBy[gameVersion{r.Game, b.Version}] > 0 && !r.runs(b.Digest) {
+			list = append(list, b)
 		}
 	}
 	return list
@@ -69,3 +65,28 @@ func (s *Shard) heldBack(r *Release) (list []*Build) {
 
 // inPlay returns the builds of a release on which some wallet may start a round.
 func (s *Shard) inPlay(r *Release) []*Build { return append(r.builds(), s.heldBack(r)...) }
+
+type gameVersion struct{ game, version string }
+
+// setOperator stores a profile and counts its pins.
+func (s *Shard) setOperator(profile *Operator) {
+	s.countPins(s.operators[profile.Operator], -1)
+	s.countPins(profile, 1)
+	s.operators[profile.Operator] = profile
+}
+
+func (s *Shard) countPins(profile *Operator, change int) {
+	catalogue := profile.settings().Catalogue
+	if catalogue == nil {
+		return
+	}
+	for _, g := range catalogue.Games {
+		if g.Version == "" {
+			continue
+		}
+		key := gameVersion{g.Game, g.Version}
+		if s.pinnedBy[key] += change; s.pinnedBy[key] == 0 {
+			delete(s.pinnedBy, key)
+		}
+	}
+}

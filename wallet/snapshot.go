@@ -171,7 +171,8 @@ func (s *Shard) decodeSection(kind byte, r *reader) (key string) {
 	case sectionOperator:
 		o := &Operator{}
 		o.decode(r)
-		s.operators[o.Operator], key = o, o.Operator
+		s.setOperator(o)
+		key = o.Operator
 	case sectionGame:
 		g := &game{}
 		g.decode(r)

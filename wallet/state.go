@@ -34,6 +34,7 @@ type Shard struct {
 	epochs pastEpochs
 
 	operators map[string]*Operator
+	pinnedBy  map[gameVersion]int // the number of catalogues that pin a version, derived from operators
 	games     map[string]*game
 	// quarantined holds the digests of modules that an incident has disabled. It
 	// applies to every game that uses them.
@@ -296,6 +297,7 @@ func New() *Shard {
 		version:     1,
 		quarantined: map[Hash]struct{}{},
 		operators:   map[string]*Operator{},
+		pinnedBy:    map[gameVersion]int{},
 		games:       map[string]*game{},
 		accounts:    map[ID]*account{},
 		directory:   map[Hash]*Claim{},

@@ -11,6 +11,8 @@
 // # Concurrency
 //
 // Submit is safe for concurrent use. Raft calls the machine from a single goroutine.
+// A machine with a method Freeze() func() ([]byte, error) is encoded on another one, so that
+// commands do not wait for its snapshots.
 //
 // # Durability
 //

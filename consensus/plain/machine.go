@@ -100,17 +100,26 @@ func (g *Group) Stalled() error {
 	return g.machine.applying.Check("apply loop", time.Now(), busy.Limit)
 }
 
+// freezer is a Machine that can be encoded while further commands are applied.
+type freezer interface {
+	// Freeze returns a function that encodes the present state. Any goroutine may call it.
+	Freeze() func() ([]byte, error)
+}
+
 // Snapshot copies the state, so that it can be written while new entries are applied.
 func (m *machine) Snapshot() (raft.FSMSnapshot, error) {
 	m.began = true
 	if err := m.failure(); err != nil {
 		return nil, err
 	}
+	if f, ok := m.cfg.Machine.(freezer); ok {
+		return image{m.cfg.Name, f.Freeze()}, nil
+	}
 	state, err := m.cfg.Machine.Snapshot()
 	if err != nil {
 		return nil, fmt.Errorf("snapshot %s: %w", m.cfg.Name, err)
 	}
-	return image(encodeImage(m.cfg.Name, state)), nil
+	return image{m.cfg.Name, func() ([]byte, error) { return state, nil }}, nil
 }
 
 // Restore replaces the state. An unreadable snapshot from the leader stops this
@@ -185,12 +194,19 @@ func decodeImage(name string, b []byte) ([]byte, error) {
 	return body, nil
 }
 
-// image is an encoded snapshot.
-type image []byte
+// image is a snapshot that has not been written yet.
+type image struct {
+	name   string
+	encode func() ([]byte, error)
+}
 
 // Persist writes the snapshot to sink.
 func (i image) Persist(sink raft.SnapshotSink) error {
-	if _, err := sink.Write(i); err != nil {
+	state, err := i.encode()
+	if err == nil {
+		_, err = sink.Write(encodeImage(i.name, state))
+	}
+	if err != nil {
 		return errors.Join(fmt.Errorf("write snapshot: %w", err), sink.Cancel())
 	}
 	if err := sink.Close(); err != nil {

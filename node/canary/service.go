@@ -90,6 +90,8 @@ type Service struct {
 	cancel  context.CancelFunc
 	wg      sync.WaitGroup
 	watches map[subject]*watched
+	// nextLive is the index of the live version at which the next round starts.
+	nextLive int
 }
 
 // subject is a watched version: either a canary, which can be rolled back, or a live
@@ -150,7 +152,10 @@ func (s *Service) run(ctx context.Context) {
 	}
 }
 
-// round checks every watched version once.
+// livePerRound keeps thousands of live versions from delaying the rollback of a canary.
+const livePerRound = 32
+
+// round checks every canary, and the next few live versions.
 func (s *Service) round(ctx context.Context) {
 	if !s.cfg.Releases.Leads() {
 		clear(s.watches)
@@ -160,11 +165,22 @@ func (s *Service) round(ctx context.Context) {
 	for _, c := range s.cfg.Releases.Canaries() {
 		subjects = append(subjects, subject{Canary: c})
 	}
+	canaries := len(subjects)
 	for _, c := range s.cfg.Releases.Live() {
 		subjects = append(subjects, subject{c, true})
 	}
-	maps.DeleteFunc(s.watches, func(c subject, _ *watched) bool { return !slices.Contains(subjects, c) })
+	current := make(map[subject]bool, len(subjects))
 	for _, c := range subjects {
+		current[c] = true
+	}
+	maps.DeleteFunc(s.watches, func(c subject, _ *watched) bool { return !current[c] })
+	live := subjects[canaries:]
+	if s.nextLive >= len(live) {
+		s.nextLive = 0
+	}
+	live = live[s.nextLive:min(s.nextLive+livePerRound, len(live))]
+	s.nextLive += livePerRound
+	for _, c := range slices.Concat(subjects[:canaries], live) {
 		if ctx.Err() != nil {
 			return
 		}

@@ -104,6 +104,8 @@ type Config struct {
 	Games func() []Game
 	// PinnedGame describes one version of a game. It is required if Brands is set.
 	PinnedGame func(game, version string) Game
+	// OnlyGame is like Games, but limited to one game. It may be nil.
+	OnlyGame func(game string) []Game
 	// Replica returns this node's replica of a shard, or nil.
 	Replica func(shard uint32) Replica
 	// History may be nil.

@@ -9,6 +9,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/internal/casino/gamerules"
 	"github.com/edgereel/edgereel/internal/casino/jackpot"
+	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -73,10 +74,9 @@ func (g *Gateway) withJackpotRules(ctx context.Context, req *edgereelv1.GetRules
 	// A page reads the terms again only when its pots change, and another node may have shown it those.
 	g.cfg.Brands.Registry.CatchUp(ctx)
 	profile = g.cfg.Brands.Registered(caller.GetOperator())
-	for _, r := range g.cfg.Brands.Registry.State().Releases("") {
-		if r.Module.String() != req.GetDigest() {
-			continue
-		}
+	var module registry.Digest
+	_ = module.UnmarshalText([]byte(req.GetDigest())) // no release has the zero digest
+	for _, r := range g.cfg.Brands.Registry.State().ReleasesOfModule(module) {
 		if pool := profile.ActivePool(g.cfg.ClusterID, r.Game, currency.Code); pool != nil {
 			return gamerules.WithJackpot(rules, req.GetLanguage(), g.cfg.Brands.Languages(caller.GetOperator()), pool, currency)
 		}

@@ -95,8 +95,12 @@ func (g *Gateway) stale(by *edgereelv1.Principal, text string) (*edgereelv1.Wall
 func (p *players) ListGames(ctx context.Context, _ *edgereelv1.ListGamesRequest) (*edgereelv1.ListGamesResponse, error) {
 	res := &edgereelv1.ListGamesResponse{}
 	profile := p.cfg.Brands.Registered(admitted(ctx).principal.GetOperator())
-	for _, g := range p.cfg.Games() {
-		if bound := admitted(ctx).principal.GetGame(); bound != "" && g.ID != bound {
+	games, bound := p.cfg.Games, admitted(ctx).principal.GetGame()
+	if bound != "" && p.cfg.OnlyGame != nil {
+		games = func() []Game { return p.cfg.OnlyGame(bound) }
+	}
+	for _, g := range games() {
+		if bound != "" && g.ID != bound {
 			continue
 		}
 		if version := profile.PinnedVersion(g.ID); version != "" {

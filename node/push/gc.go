@@ -2,6 +2,7 @@ package push
 
 import (
 	"context"
+	"encoding/binary"
 	"errors"
 	"slices"
 	"sync"
@@ -112,7 +113,7 @@ func (k *keeper) discard(digests ...blobs.Digest) error {
 		k.mu.Unlock()
 		return nil // the registry is not loaded yet, so any blob may be needed
 	}
-	needed := referenced(state)
+	needed := referenced(state, digests)
 	for _, d := range digests {
 		if !needed[d] && k.using[d] == 0 {
 			free = append(free, d)
@@ -157,18 +158,18 @@ func (k *keeper) sweep(minBytes int64) error {
 func (k *keeper) sweepRejected() error {
 	var unused []blobs.Digest
 	state := k.registry.State()
-	needed := referenced(state)
 	for _, r := range state.ReleasesAndRevisions() {
 		if r.Revises() == "" || r.Phase != registry.Rejected {
 			continue
 		}
 		for _, file := range r.SignedFiles() {
-			if d := blobs.Digest(file); !needed[d] && k.store.Has(d) {
+			if d := blobs.Digest(file); k.store.Has(d) {
 				unused = append(unused, d)
 			}
 		}
 	}
-	if len(unused) == 0 {
+	needed := referenced(state, unused)
+	if unused = slices.DeleteFunc(unused, func(d blobs.Digest) bool { return needed[d] }); len(unused) == 0 {
 		return nil
 	}
 	k.mu.Lock()
@@ -181,16 +182,31 @@ func (k *keeper) sweepRejected() error {
 	return k.sweep(0)
 }
 
-// referenced returns the blobs that releases and revisions need. A rejected one needs
-// only its report, and a draft that no voter checks needs nothing, because the next push
+// referenced tells for each of the blobs whether a release or revision needs it. A rejected one
+// needs only its report, and a draft that no voter checks needs nothing, because the next push
 // uploads everything again.
-func referenced(s *registry.State) map[blobs.Digest]bool {
+func referenced(s *registry.State, digests []blobs.Digest) map[blobs.Digest]bool {
 	kept := map[blobs.Digest]bool{}
+	if len(digests) == 0 {
+		return kept
+	}
+	var firstBytes [1 << 16]bool // rules out nearly every file without hashing its digest
+	for _, d := range digests {
+		kept[d], firstBytes[binary.BigEndian.Uint16(d[:])] = false, true
+	}
+	keep := func(files ...registry.Digest) {
+		for _, d := range files {
+			if !firstBytes[binary.BigEndian.Uint16(d[:])] {
+				continue
+			}
+			if _, asked := kept[blobs.Digest(d)]; asked {
+				kept[blobs.Digest(d)] = true
+			}
+		}
+	}
 	for _, r := range s.ReleasesAndRevisions() {
-		kept[blobs.Digest(r.Report)] = true
-		if r.Checking() || r.Phase != registry.Draft && r.Phase != registry.Rejected {
-			kept[blobs.Digest(r.Module)], kept[blobs.Digest(r.Envelope)], kept[blobs.Digest(r.ParSheet)] = true, true, true
-			kept[blobs.Digest(r.FrontEnd)] = true
+		if keep(r.Report); r.Checking() || r.Phase != registry.Draft && r.Phase != registry.Rejected {
+			keep(r.Module, r.Envelope, r.ParSheet, r.FrontEnd)
 		}
 	}
 	return kept

@@ -67,8 +67,8 @@ type tenants struct {
 }
 
 // take starts or resumes an upload, and gives the caller exclusive access to it. It returns nil
-// if there is none to resume and start is false. used returns the blobs that releases refer to.
-func (t *tenants) take(tenant string, d blobs.Digest, size int64, start bool, quota Quota, now time.Time, used func() map[blobs.Digest]bool) (*upload, error) {
+// if there is none to resume and start is false. used tells which of the blobs releases refer to.
+func (t *tenants) take(tenant string, d blobs.Digest, size int64, start bool, quota Quota, now time.Time, used func([]blobs.Digest) map[blobs.Digest]bool) (*upload, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.uploads[tenant] == nil {
@@ -90,7 +90,7 @@ func (t *tenants) take(tenant string, d blobs.Digest, size int64, start bool, qu
 	case !start:
 		return nil, nil
 	}
-	need, free := Quota{Unfinished: 1, Blobs: 1, Bytes: size}, used()
+	need, free := Quota{Unfinished: 1, Blobs: 1, Bytes: size}, used(slices.Collect(maps.Keys(own)))
 	for other, u := range own {
 		if other == d || u.finished && free[other] {
 			continue
@@ -143,7 +143,9 @@ func (s *Service) appendAs(caller Caller, d blobs.Digest, size, offset int64, da
 		return 0, false, &blobs.SizeError{Digest: d, Want: size, Got: offset + int64(len(data))}
 	}
 	start := offset == 0 && len(data) > 0
-	u, err := s.tenants.take(caller.Tenant, d, size, start, s.cfg.Quota, s.cfg.Now(), func() map[blobs.Digest]bool { return referenced(s.cfg.Registry.State()) })
+	u, err := s.tenants.take(caller.Tenant, d, size, start, s.cfg.Quota, s.cfg.Now(), func(own []blobs.Digest) map[blobs.Digest]bool {
+		return referenced(s.cfg.Registry.State(), own)
+	})
 	if u == nil {
 		return 0, false, err
 	}

@@ -43,15 +43,12 @@ func unnamedActor() *Refusal {
 
 // withoutActors returns the state as v0.2.0 can decode it.
 func (s *State) withoutActors() *State {
-	e := &editing{State: s.copy()}
-	e.rules, e.byToken, e.operators = firstRules, false, nil
-	for id := range s.games {
-		for _, r := range e.editGame(id).Releases {
-			r.removeReview()
-			for i := range r.History {
-				r.History[i].Actor = ""
-			}
+	old := s.withReleases(func(r *Release) {
+		r.removeReview()
+		for i := range r.History {
+			r.History[i].Actor = ""
 		}
-	}
-	return e.State
+	})
+	old.rules, old.byToken, old.operators = firstRules, false, nil
+	return old
 }

@@ -55,7 +55,7 @@ func (s *State) KeepsAlarms() bool { return s.rules >= alarmRules }
 
 // Suspended reports whether a mode of a game's module takes no new rounds.
 func (s *State) Suspended(game string, module Digest, mode string) bool {
-	g := s.games[game]
+	g := s.Game(game)
 	return g != nil && slices.ContainsFunc(g.Releases, func(r *Release) bool {
 		return len(r.Alarms) > 0 && r.Module == module && r.Alarm(mode).Suspended
 	})
@@ -128,7 +128,7 @@ func (e *editing) alarmOf(game, version, mode string) (Alarm, *Refusal) {
 }
 
 func (e *editing) setAlarm(game, version string, a Alarm) {
-	r := e.editGame(game).Release(version)
+	r := e.editRelease(game, version)
 	r.Alarms = append(slices.DeleteFunc(slices.Clone(r.Alarms), func(old Alarm) bool { return old.Mode == a.Mode }), a)
 	slices.SortFunc(r.Alarms, func(a, b Alarm) int { return cmp.Compare(a.Mode, b.Mode) })
 }
@@ -148,12 +148,7 @@ func (op *Op) describeAlarm() (action, about string) {
 
 // withoutAlarms returns the state as v0.3.0 can decode it.
 func (s *State) withoutAlarms() *State {
-	e := &editing{State: s.copy()}
-	e.rules = min(e.rules, actorRules)
-	for id := range s.games {
-		for _, r := range e.editGame(id).Releases {
-			r.Alarms = nil
-		}
-	}
-	return e.State
+	old := s.withReleases(func(r *Release) { r.Alarms = nil })
+	old.rules = min(old.rules, actorRules)
+	return old
 }

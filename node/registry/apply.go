@@ -12,6 +12,8 @@ import (
 type editing struct {
 	*State
 	op *Op
+	// edited holds the games that the operation has copied or created.
+	edited []*storedGame
 }
 
 // Apply returns the state after op, and op's result. If op is refused, the returned
@@ -33,6 +35,9 @@ func (s *State) Apply(op *Op) (*State, Result) {
 	if r := e.apply(); r != nil {
 		return s, Result{Seq: s.seq, Refusal: r}
 	}
+	for _, g := range e.edited {
+		g.measure(s.games.get(g.ID), e.seq)
+	}
 	e.remember()
 	e.record(s)
 	return e.State, Result{Seq: e.seq}
@@ -42,8 +47,7 @@ func (s *State) Apply(op *Op) (*State, Result) {
 // game in it.
 func (s *State) copy() *State {
 	c := *s
-	c.studios, c.games, c.known = maps.Clone(s.studios), maps.Clone(s.games), maps.Clone(s.known)
-	c.recent = slices.Clone(s.recent)
+	c.known, c.recent = maps.Clone(s.known), slices.Clone(s.recent)
 	return &c
 }
 
@@ -117,40 +121,29 @@ func (e *editing) apply() *Refusal {
 // editStudio returns a modifiable copy of a studio, creating the studio if needed.
 func (e *editing) editStudio(name string) *Studio {
 	c := Studio{Name: name}
-	if st := e.studios[name]; st != nil {
+	if st := e.Studio(name); st != nil {
 		c.Keys = slices.Clone(st.Keys)
 	}
-	e.studios[name] = &c
+	e.studios = e.studios.with(name, e.seq, &c)
 	return &c
-}
-
-// editGame returns a modifiable copy of a game and its releases.
-func (e *editing) editGame(id string) *Game {
-	g := *e.games[id]
-	g.Releases = slices.Clone(g.Releases)
-	for i, r := range g.Releases {
-		g.Releases[i] = r.clone()
-	}
-	e.games[id] = &g
-	return &g
 }
 
 func (e *editing) found(op *Found) *Refusal {
 	for i := range op.Releases {
 		r := op.Releases[i].clone()
-		if e.games[r.Game] != nil {
+		if e.Game(r.Game) != nil {
 			continue
 		}
 		r.KeyID, r.Pusher, r.Attempt, r.ShareX10000, r.History = "", e.op.Person, e.op.ID, 0, nil
 		r.Played, r.LiveSeq = true, e.seq
 		e.step(r, Live)
-		if e.studios[r.Studio] == nil {
+		if e.Studio(r.Studio) == nil {
 			e.editStudio(r.Studio)
 		}
 		// Shards already start with the built-in games in their catalogues. Those
 		// entries count as older than every registry change, so ChangedSeq only has to
 		// be non-zero.
-		e.games[r.Game] = &Game{ID: r.Game, Studio: r.Studio, ChangedSeq: e.seq, Releases: []*Release{r}}
+		e.putGame(&Game{ID: r.Game, Studio: r.Studio, ChangedSeq: e.seq, Releases: []*Release{r}})
 	}
 	return nil
 }
@@ -169,7 +162,7 @@ func (e *editing) addKey(op *AddKey) *Refusal {
 		}
 		return refuse(CodeKeyExists, "The key can already be used for signing.", "key %s belongs to studio %s already", id, studio)
 	}
-	if st := e.studios[op.Studio]; st != nil && len(st.Keys) >= maxKeys {
+	if st := e.Studio(op.Studio); st != nil && len(st.Keys) >= maxKeys {
 		return refuse(CodeTooMany, "Create another studio, or use the existing keys.", "studio %s has %d keys, revoked ones included", op.Studio, maxKeys)
 	}
 	st := e.editStudio(op.Studio)
@@ -178,7 +171,7 @@ func (e *editing) addKey(op *AddKey) *Refusal {
 }
 
 func (e *editing) revokeKey(op *RevokeKey) *Refusal {
-	st := e.studios[op.Studio]
+	st := e.Studio(op.Studio)
 	if st == nil {
 		return unknownStudio(op.Studio)
 	}
@@ -204,7 +197,7 @@ func unknownStudio(name string) *Refusal {
 
 // signer returns a refusal unless keyID is an active key of the studio.
 func (e *editing) signer(studio, keyID string) *Refusal {
-	st := e.studios[studio]
+	st := e.Studio(studio)
 	if st == nil {
 		return unknownStudio(studio)
 	}
@@ -235,19 +228,21 @@ func (e *editing) draft(op *DraftOp) *Refusal {
 	if r := e.signer(in.Studio, in.KeyID); r != nil {
 		return r
 	}
-	g := e.games[in.Game]
+	g := e.Game(in.Game)
 	switch {
-	case g == nil && len(e.games) >= maxGames:
-		return refuse(CodeTooMany, "Use a separate cluster for further games.", "the registry holds %d games", maxGames)
 	case g == nil:
-		e.games[in.Game] = &Game{ID: in.Game, Studio: in.Studio}
+		if r := e.checkRoomForGame(in.Studio); r != nil {
+			return r
+		}
+		g = &Game{ID: in.Game, Studio: in.Studio}
+		e.putGame(g)
 	case g.Studio != in.Studio:
 		return refuse(CodeWrongStudio, "Choose a game id of your own.", "game %s belongs to studio %s", in.Game, g.Studio)
 	}
 	if r := e.sameReturn(in); r != nil {
 		return r
 	}
-	if r := e.checkSize(); r != nil {
+	if r := e.checkRoom(g, in.Version); r != nil {
 		return r
 	}
 	g = e.editGame(in.Game)
@@ -280,31 +275,21 @@ func (e *editing) draft(op *DraftOp) *Refusal {
 	return nil
 }
 
-// checkSize refuses a new draft if the registry has grown too large to send to a node
-// in one message. Existing releases can still change phase.
-func (e *editing) checkSize() *Refusal {
-	sent := *e.State
-	sent.log = auditLog{}            // it is never sent in one message
-	sent.operators = nil             // they have their own limit
-	sent.languages = languageFiles{} // so do they
-	sent.reservations = nil          // they are not sent
-	sent.pots = Pots{}               // they are sent separately
-	b, err := sent.Snapshot()
-	if err != nil || len(b) > maxBytes {
-		return refuse(CodeTooMany, "Use a separate cluster for further games.", "the registry holds %d bytes; the limit is %d", len(b), maxBytes)
-	}
-	return nil
-}
-
 // sameReturn refuses r if its theoretical return (RTP) differs from that of a release
 // of the same game that has already been played. Releases belong to the same game if
 // they have the same family and variant or, from rules version 2, the same game ID.
 func (e *editing) sameReturn(r *Release) *Refusal {
 	var now *Release
-	if g := e.games[r.Game]; g != nil {
+	if g := e.Game(r.Game); g != nil {
 		now = g.lastLive()
 	}
-	for _, x := range e.Releases("") {
+	var related []*Release
+	for _, g := range e.games {
+		if g.name == r.Game || slices.Contains(g.value.playedAs, r.reportGame()) {
+			related = append(related, g.value.Releases...)
+		}
+	}
+	for _, x := range related {
 		named := x.reportGame() == r.reportGame()
 		if !x.Played || !named && (e.rules < 2 || x.Game != r.Game) {
 			continue
@@ -354,13 +339,13 @@ func (e *editing) verdict(op *Verdict) *Refusal {
 
 // edit returns a modifiable copy of a release.
 func (e *editing) edit(game, version string) (*Release, *Refusal) {
-	if e.games[game] == nil {
+	if e.Game(game) == nil {
 		return nil, refuse(CodeUnknownGame, "List the releases.", "there is no game %s", game)
 	}
-	if e.games[game].Release(version) == nil {
+	if e.Game(game).Release(version) == nil {
 		return nil, refuse(CodeUnknownVersion, "List the releases of the game.", "game %s has no version %s", game, version)
 	}
-	r := e.editGame(game).Release(version)
+	r := e.editRelease(game, version)
 	if len(r.History) >= maxSteps && !e.withdraws() {
 		return nil, tooManySteps(r)
 	}

@@ -83,11 +83,11 @@ func (s *State) history() []Event {
 
 // stepsSince returns an event for each release step that an earlier state lacks.
 func (s *State) stepsSince(before *State) (events []Event) {
-	for _, g := range s.Games() {
-		if g == before.games[g.ID] {
+	for _, g := range s.games {
+		if g.seq < before.seq || g.value == before.games.get(g.name) { // the first test only saves the look-up
 			continue
 		}
-		for _, r := range g.Releases {
+		for _, r := range g.value.Releases {
 			events = append(events, r.stepsSince(before)...)
 		}
 	}

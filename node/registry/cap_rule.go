@@ -3,7 +3,6 @@ package registry
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 
 	"github.com/edgereel/edgereel/wallet"
@@ -59,15 +58,16 @@ func (e *editing) switchCaps(op *SwitchCaps) *Refusal {
 	}
 	rule := max(e.CapRule(), cmp.Or(op.Rule, wallet.CapRuleShard))
 	e.keepsFirstCaps, e.keepsSecondCaps = false, rule == wallet.CapRuleShard && e.rules >= equalShareRules
-	e.operators = maps.Clone(e.operators)
-	for name, profile := range e.operators {
+	var revised []*wallet.Operator
+	for _, profile := range e.operators {
 		if slices.ContainsFunc(profile.Jackpots(), func(p wallet.JackpotPool) bool { return p.HasCap() && p.CapRule < rule }) {
 			next := profile.WithPools(e.SetCapRule)
 			next.Meta = wallet.Meta{Actor: "registry", Reason: fmt.Sprint("the cluster has switched to cap rule ", rule)}
 			next.Settings.Revision++
 			next.Settings.ChangedAtMS = max(e.atMS, next.Settings.ChangedAtMS+1)
-			e.operators[name] = next
+			revised = append(revised, next)
 		}
 	}
+	e.setOperators(revised...)
 	return nil
 }

@@ -9,15 +9,15 @@ import (
 	"unicode/utf8"
 )
 
-// These limits keep the registry small enough to send in one message.
 const (
-	maxGames    = 5_000
-	maxReleases = 1_000 // per game
-	maxSteps    = 500   // per release
-	maxKeys     = 64    // per studio
-	maxModes    = 32
-	maxFounded  = 256
-	maxBytes    = 2 << 20 // encoded size, checked before each draft
+	maxSteps   = 500 // per release
+	maxKeys    = 64  // per studio
+	maxModes   = 32
+	maxFounded = 256
+
+	// These apply only before roomRules.
+	maxGames = 5_000
+	maxBytes = 2 << 20
 )
 
 var (

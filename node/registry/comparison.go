@@ -75,13 +75,9 @@ func (e *editing) acceptComparison(r *Release) {
 
 // withoutComparisons returns the releases as v0.6.0 can decode them.
 func (s *State) withoutComparisons() *State {
-	e := &editing{State: s.copy()}
-	for id := range s.games {
-		for _, r := range e.editGame(id).Releases {
-			for _, revision := range r.Revisions {
-				revision.Against = ""
-			}
+	return s.withReleases(func(r *Release) {
+		for _, revision := range r.Revisions {
+			revision.Against = ""
 		}
-	}
-	return e.State
+	})
 }

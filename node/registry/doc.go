@@ -1,6 +1,6 @@
 // Package registry stores studios, their signing keys, the history of every release, jackpots
-// and the audit log. It is one small state machine for the whole cluster. Its voters replicate
-// it with Raft, and all other nodes poll the voters for a copy.
+// and the audit log. It is one state machine for the whole cluster. Its voters replicate
+// it with Raft, and all other nodes poll the voters for what has changed.
 //
 // [State.Apply] is a pure function of a state and an operation, with no clock,
 // randomness or I/O; the leader puts the time into the operation. [Service] runs on

@@ -35,7 +35,7 @@ func (s *State) DrawAlgorithm() gamelogic.Algorithm {
 // foundedEarlier tells a cluster of v0.1.0 from a new one, which also has the first rules until all
 // its voters have started.
 func (s *State) foundedEarlier() bool {
-	for _, g := range s.games {
+	for _, g := range s.Games() {
 		for _, r := range g.Releases {
 			if r.KeyID == "" && len(r.History) > 0 && r.History[0].Reason == builtInReason && !strings.HasPrefix(r.Attempt, builtInPrefix) {
 				return true

@@ -5,19 +5,19 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
 )
 
 // languageRules added the operators' language files.
 const languageRules = 6
 
 const (
-	// maxLanguagesBytes limits the encoded languages of all operators. Together with maxBytes and
-	// maxOperatorsBytes, it keeps the registry small enough to send in one message.
-	maxLanguagesBytes = 512 << 10
-	// These limits keep one operator from using all of that space.
+	// maxOperatorLanguages and maxOperatorLanguageBytes limit an operator's compressed files.
 	maxOperatorLanguages     = 32
 	maxOperatorLanguageBytes = 128 << 10
-	maxTagBytes              = 35
+	// maxLanguagesBytes limits the encoded languages of all operators before roomRules.
+	maxLanguagesBytes = 512 << 10
+	maxTagBytes       = 35
 )
 
 // PutLanguage adds, replaces or removes one of an operator's language files. The node has checked
@@ -75,6 +75,7 @@ func (e *editing) putLanguage(op *PutLanguage) *Refusal {
 		return refuse(CodeStale, "Nothing needs to be done.", "the operation would not change the language %s", op.Tag)
 	}
 	e.languages = e.languages.with(op)
+	e.noteLanguages(op.Operator)
 	if len(op.Packed) == 0 {
 		return nil
 	}
@@ -83,32 +84,50 @@ func (e *editing) putLanguage(op *PutLanguage) *Refusal {
 	for _, packed := range own {
 		ownBytes += len(packed)
 	}
-	switch all, err := json.Marshal(e.languages); {
+	switch {
 	case len(own) > maxOperatorLanguages:
 		return refuse(CodeTooMany, hint, "an operator can have %d languages", maxOperatorLanguages)
 	case ownBytes > maxOperatorLanguageBytes:
 		return refuse(CodeTooMany, hint, "the operator's languages would take %d bytes after compression; the limit is %d", ownBytes, maxOperatorLanguageBytes)
-	case err != nil || len(all) > maxLanguagesBytes:
-		return refuse(CodeTooMany, "Remove a language, or ask an administrator to remove another operator's.",
-			"the languages of all operators would exceed their limit of %d bytes", maxLanguagesBytes)
+	case e.rules >= roomRules:
+		return nil
+	}
+	if all, err := json.Marshal(e.languages); err != nil || len(all) > maxLanguagesBytes {
+		return refuse(CodeTooMany, upgradeHint, "the languages of all operators would exceed their limit of %d bytes", maxLanguagesBytes)
 	}
 	return nil
 }
 
-// with returns the files after an operation, without those that no operator uses any more.
+// noteLanguages records, in a state that is being built, that the operators' languages have changed.
+func (s *State) noteLanguages(operators ...string) {
+	s.languageEdits = slices.Clone(s.languageEdits)
+	for _, operator := range operators {
+		s.languageEdits.put(operator, s.seq, struct{}{})
+	}
+}
+
+// with returns the files after an operation.
 func (l languageFiles) with(op *PutLanguage) languageFiles {
 	own := maps.Collect(maps.All(l.ByOperator[op.Operator]))
 	if delete(own, op.Tag); len(op.Packed) > 0 {
 		own[op.Tag] = op.Digest.String()
 	}
-	next := languageFiles{ByOperator: maps.Collect(maps.All(l.ByOperator)), Packed: map[string][]byte{}}
-	if next.ByOperator[op.Operator] = own; len(own) == 0 {
-		delete(next.ByOperator, op.Operator)
+	return l.replacing(languageFiles{ByOperator: map[string]map[string]string{op.Operator: own}, Packed: map[string][]byte{op.Digest.String(): op.Packed}})
+}
+
+// replacing returns the files after some operators have replaced theirs, without those that no
+// operator uses any more.
+func (l languageFiles) replacing(some languageFiles) languageFiles {
+	next := languageFiles{ByOperator: maps.Collect(maps.All(l.ByOperator)), Packed: make(map[string][]byte, len(l.Packed))}
+	for operator, own := range some.ByOperator {
+		if next.ByOperator[operator] = own; len(own) == 0 {
+			delete(next.ByOperator, operator)
+		}
 	}
 	for _, byTag := range next.ByOperator {
 		for _, digest := range byTag {
 			if next.Packed[digest] = l.Packed[digest]; next.Packed[digest] == nil {
-				next.Packed[digest] = op.Packed
+				next.Packed[digest] = some.Packed[digest]
 			}
 		}
 	}

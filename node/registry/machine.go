@@ -1,7 +1,6 @@
 package registry
 
 import (
-	"fmt"
 	"sync"
 
 	"github.com/edgereel/edgereel/consensus/plain"
@@ -75,12 +74,12 @@ func (m *Machine) Restore(snapshot []byte) error {
 	return nil
 }
 
-// learn installs a snapshot from another node if it is newer than the current state.
-func (m *Machine) learn(snapshot []byte) error {
-	next, err := Restore(snapshot)
-	if err != nil {
-		return fmt.Errorf("learn the registry: %w", err)
-	}
+// Freeze returns a function that encodes the present state, whatever is applied in the meantime.
+func (m *Machine) Freeze() func() ([]byte, error) { return m.State().Snapshot }
+
+// learn installs a state from another node if it is newer than the current one.
+func (m *Machine) learn(learned *State) {
+	next := new(*learned)
 	m.update(func(current *State) *State {
 		if next.seq <= current.seq {
 			return current
@@ -88,5 +87,4 @@ func (m *Machine) learn(snapshot []byte) error {
 		next.pots = current.pots
 		return next
 	})
-	return nil
 }

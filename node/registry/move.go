@@ -45,7 +45,7 @@ func (e *editing) move(op *Move) *Refusal {
 			return refusal
 		}
 	}
-	g := e.games[op.Game]
+	g := e.Game(op.Game)
 	switch op.To {
 	case Approved:
 		return e.approve(r)
@@ -177,6 +177,7 @@ func (e *editing) promote(g *Game, r *Release) *Refusal {
 		return otherCanary(g, other)
 	}
 	if old := g.in(Live); old != nil {
+		old = g.own(old)
 		e.step(old, Retired)
 		old.Replaced = true
 	}
@@ -196,6 +197,7 @@ func (e *editing) rollBack(g *Game, r *Release) *Refusal {
 	r.ShareX10000, g.ChangedSeq = 0, e.seq
 	e.step(r, RolledBack)
 	if wasLive && before != nil {
+		before = g.own(before)
 		before.LiveSeq, before.ShareX10000 = e.seq, 0
 		e.step(before, Live)
 	}

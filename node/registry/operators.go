@@ -10,8 +10,7 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// maxOperatorsBytes limits the encoded profiles of all operators. Together with maxBytes,
-// it keeps the registry small enough to send in one message.
+// maxOperatorsBytes limits the encoded profiles of all operators before roomRules.
 const maxOperatorsBytes = 1 << 20
 
 // PutOperator creates or replaces an operator's profile.
@@ -33,6 +32,17 @@ func (s *State) Operators() []*wallet.Operator {
 	return slices.SortedFunc(maps.Values(s.operators), func(a, b *wallet.Operator) int { return cmp.Compare(a.Operator, b.Operator) })
 }
 
+// OperatorsEditedAfter is like Operators, but may omit the profiles that have not changed after a
+// sequence number.
+func (s *State) OperatorsEditedAfter(seq uint64) (edited []*wallet.Operator) {
+	for _, o := range s.operatorBytes {
+		if o.seq > seq {
+			edited = append(edited, s.operators[o.name])
+		}
+	}
+	return edited
+}
+
 func (e *editing) putOperator(op *PutOperator) *Refusal {
 	profile, err := wallet.DecodeOperator(op.Profile)
 	if err != nil || profile.Check() != nil || profile.Revision() <= op.Replaces {
@@ -48,16 +58,36 @@ func (e *editing) putOperator(op *PutOperator) *Refusal {
 	if refusal, ok := errors.AsType[*wallet.Refusal](profile.CheckCurrencies(e.operators)); ok {
 		return invalid("%s", refusal.Detail)
 	}
-	e.operators = maps.Collect(maps.All(e.operators))
-	e.operators[name] = profile
-	size := 0
-	for _, encoded := range e.encodeOperators() {
-		size += len(encoded)
-	}
-	if size > maxOperatorsBytes {
-		return refuse(CodeTooMany, "Shorten a catalogue, or use a separate cluster.", "the settings of all operators would take %d bytes; the limit is %d", size, maxOperatorsBytes)
+	e.setOperators(profile)
+	if size := e.allOperatorBytes(); e.rules < roomRules && size > maxOperatorsBytes {
+		return refuse(CodeTooMany, upgradeHint, "the settings of all operators would take %d bytes; the limit is %d", size, maxOperatorsBytes)
 	}
 	return checkText("the summary", op.Summary, MaxNoteBytes, true)
+}
+
+// setOperators stores profiles in a state that is being built.
+func (s *State) setOperators(profiles ...*wallet.Operator) {
+	if len(profiles) == 0 {
+		return
+	}
+	if s.operators = maps.Clone(s.operators); s.operators == nil {
+		s.operators = map[string]*wallet.Operator{}
+	}
+	s.operatorBytes, s.pins = slices.Clone(s.operatorBytes), slices.Clone(s.pins)
+	for _, profile := range profiles {
+		before, after := pinsOf(s.operators[profile.Operator]), pinsOf(profile)
+		s.countPins(before, after, -1)
+		s.countPins(after, before, 1)
+		s.operators[profile.Operator] = profile
+		s.operatorBytes.put(profile.Operator, s.seq, len(wallet.EncodeOp(profile)))
+	}
+}
+
+func (s *State) allOperatorBytes() (size int) {
+	for _, o := range s.operatorBytes {
+		size += o.value
+	}
+	return size
 }
 
 // CanStore reports whether every voter of the registry can decode a profile.
@@ -110,18 +140,17 @@ func (s *State) encodeOperators() (encoded [][]byte) {
 }
 
 func (s *State) restoreOperators(encoded [][]byte) error {
-	if len(encoded) > 0 {
-		s.operators = map[string]*wallet.Operator{}
-	}
+	profiles := map[string]*wallet.Operator{}
 	for _, b := range encoded {
 		profile, err := wallet.DecodeOperator(b)
 		if err != nil {
 			return err
 		}
-		if profile.Settings == nil || s.operators[profile.Operator] != nil {
+		if profile.Settings == nil || profiles[profile.Operator] != nil {
 			return errors.New("an operator has no revision or is listed twice")
 		}
-		s.operators[profile.Operator] = profile
+		profiles[profile.Operator] = profile
 	}
+	s.setOperators(slices.Collect(maps.Values(profiles))...)
 	return nil
 }

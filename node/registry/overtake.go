@@ -16,7 +16,7 @@ type Overtake struct {
 const furthestAhead = 1 << 20
 
 func (e *editing) overtake(op *Overtake) *Refusal {
-	g := e.games[op.Game]
+	g := e.Game(op.Game)
 	switch {
 	case e.rules < 2:
 		return refuse(CodeWrongState, "Retry once every voter runs this version.", "the registry follows older rules")
@@ -28,6 +28,8 @@ func (e *editing) overtake(op *Overtake) *Refusal {
 		return invalid("sequence %d is too far ahead of this registry", op.Seq)
 	}
 	e.seq = max(e.seq, op.Seq+1)
-	e.editGame(op.Game).ChangedSeq = e.seq
+	g = e.editGame(op.Game)
+	g.ChangedSeq = e.seq
+	g.own(g.Releases[0]) // a piece names a game only together with a release
 	return nil
 }

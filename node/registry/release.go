@@ -217,6 +217,9 @@ func changedReturn(a, b *Release, renamed bool) (mode, was, is string, changed b
 // equalRTP reports whether two RTP strings represent the same number. Setting rounded
 // allows them to differ by a rounding error (see lastDigit).
 func equalRTP(a, b string, rounded bool) bool {
+	if a == b { // both were validated with their releases
+		return true
+	}
 	x, okX := parseRTP(a)
 	y, okY := parseRTP(b)
 	if !okX || !okY || x.Cmp(y) == 0 {

@@ -58,7 +58,7 @@ func (op *Op) usesReview() bool {
 // succeed carries the results of earlier pushes over to the draft that replaces old. It
 // refuses files that have been shown wrong.
 func (r *Release) succeed(old *Release) *Refusal {
-	r.History, r.Earlier = old.History, old.Earlier
+	r.History, r.Earlier = slices.Clip(old.History), old.Earlier
 	if old.Check != nil {
 		if last := (EarlierPush{old.Module, old.ParSheet, old.Check.Seed, old.Wrong}); !slices.Contains(r.Earlier, last) {
 			r.Earlier = append(slices.Clip(r.Earlier), last)

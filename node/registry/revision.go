@@ -55,8 +55,11 @@ func (s *State) ReleaseOrRevision(game, version string) *Release {
 
 // ReleasesAndRevisions returns every release, each followed by its revisions.
 func (s *State) ReleasesAndRevisions() (all []*Release) {
-	for _, r := range s.Releases("") {
-		all = append(append(all, r), r.Revisions...)
+	all = slices.Grow(all, s.countReleases())
+	for _, g := range s.games {
+		for _, r := range g.value.Releases {
+			all = append(append(all, r), r.Revisions...)
+		}
 	}
 	return all
 }
@@ -120,7 +123,7 @@ func (e *editing) revise(op *Revise) *Refusal {
 	if refusal := e.checkRevision(op); refusal != nil {
 		return refusal
 	}
-	base := e.editGame(op.Game).Release(op.Version)
+	base := e.editRelease(op.Game, op.Version)
 	r := &Release{
 		Game: base.Game, Version: fmt.Sprint(base.Version, revisionMark, len(base.Revisions)+1), Family: base.Family, Variant: base.Variant,
 		Studio: base.Studio, Kind: base.Kind, Module: base.Module, ModuleBytes: base.ModuleBytes, Report: base.Report,
@@ -162,7 +165,7 @@ func (e *editing) checkRevision(op *Revise) *Refusal {
 	if refusal := e.signer(base.Studio, op.KeyID); refusal != nil {
 		return refusal
 	}
-	return e.checkSize()
+	return e.checkRoom(e.Game(op.Game), op.Version)
 }
 
 // moveRevision changes the phase of the revision old, and never that of its release.
@@ -170,7 +173,7 @@ func (e *editing) moveRevision(op *Move, old *Release) *Refusal {
 	if refusal := e.checkRevisionMove(op, old); refusal != nil {
 		return refusal
 	}
-	base := e.editGame(op.Game).Release(old.Revises())
+	base := e.editRelease(op.Game, old.Revises())
 	g, was := base.revisions(), base.InForce()
 	r := g.Release(op.Version)
 	var refusal *Refusal
@@ -220,13 +223,9 @@ func (e *editing) checkRevisionMove(op *Move, r *Release) *Refusal {
 // withoutRevisions returns the state as v0.5.0 can decode it. Each release gets the files that
 // are in force, so that such a node serves the page that a launch names.
 func (s *State) withoutRevisions() *State {
-	e := &editing{State: s.copy()}
-	for id := range s.games {
-		for _, r := range e.editGame(id).Releases {
-			live := r.InForce()
-			r.KeyID, r.Envelope, r.ParSheet, r.FrontEnd = live.KeyID, live.Envelope, live.ParSheet, live.FrontEnd
-			r.Revisions, r.Switches = nil, nil
-		}
-	}
-	return e.State
+	return s.withReleases(func(r *Release) {
+		live := r.InForce()
+		r.KeyID, r.Envelope, r.ParSheet, r.FrontEnd = live.KeyID, live.Envelope, live.ParSheet, live.FrontEnd
+		r.Revisions, r.Switches = nil, nil
+	})
 }

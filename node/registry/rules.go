@@ -37,6 +37,8 @@ import (
 //
 // Rules 7 added cap rule 3 and the profiles of ledger version 10. They also record what a revision
 // was compared with, and require a new review once that has changed. A placement can have areas.
+//
+// Rules 8 replaced the limits that all studios or operators shared by limits for each of them.
 const (
 	firstRules    = 1
 	actorRules    = 3
@@ -49,7 +51,9 @@ const (
 	equalShareRules = 7
 	compareRules    = 7
 	areaRules       = 7
-	newestRules     = 7
+
+	roomRules   = 8
+	newestRules = 8
 )
 
 // SupportedRules returns the newest version of the rules that this build can apply.

@@ -10,6 +10,7 @@ import (
 	"math"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -17,7 +18,6 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/internal/util/person"
-	"github.com/edgereel/edgereel/internal/util/stall"
 	"github.com/edgereel/edgereel/internal/util/wait"
 	"github.com/edgereel/edgereel/node/internal/mesh/meshcall"
 	"github.com/edgereel/edgereel/transport"
@@ -104,6 +104,10 @@ type Service struct {
 	mu sync.Mutex
 	// hint is the last known leader.
 	hint string
+
+	// transfer is nil unless a copy of the registry is unfinished.
+	transfer atomic.Pointer[transfer]
+	tooLarge sync.Once
 }
 
 // Error reports that Submit could not obtain a result.
@@ -406,7 +410,7 @@ func (s *Service) await(ctx context.Context, seq uint64) {
 		if state.Seq() >= seq {
 			return
 		}
-		if s.cfg.Group == nil {
+		if s.cfg.Group == nil && s.transfer.Load() == nil {
 			s.learnOnce(ctx)
 			if s.State().Seq() >= seq {
 				return
@@ -452,56 +456,4 @@ func (s *Service) ServeCommand(ctx context.Context, body []byte) ([]byte, error)
 	}
 	reply.RegistrySeq = s.State().Seq()
 	return proto.Marshal(reply) //nolint:wrapcheck // a message of this program
-}
-
-// ServeState handles a [MethodState] call from another node.
-func (s *Service) ServeState(body []byte) ([]byte, error) {
-	var req edgereelv1.RegistryStateRequest
-	if err := proto.Unmarshal(body, &req); err != nil {
-		return nil, fmt.Errorf("read registry state request: %w", err)
-	}
-	state := s.State()
-	reply := &edgereelv1.RegistryStateReply{Version: messageVersion, RegistrySeq: state.Seq()}
-	if state.Seq() > req.GetRegistrySeq() {
-		var err error
-		if reply.State, err = state.forLearner(req.GetRules()); err != nil {
-			return nil, err
-		}
-	}
-	return proto.Marshal(reply) //nolint:wrapcheck // a message of this program
-}
-
-// learn polls the voters to keep a non-voter's state up to date.
-func (s *Service) learn(ctx context.Context) {
-	for {
-		s.learnOnce(ctx)
-		if !wait.For(ctx, learnEvery) {
-			return
-		}
-	}
-}
-
-// learnOnce tries the voters until one responds. The starting voter rotates over time.
-func (s *Service) learnOnce(ctx context.Context) {
-	voters := s.Presumed()
-	first := int(s.cfg.Now().Unix()) % len(voters)
-	for i := range voters {
-		voter := voters[(first+i)%len(voters)]
-		err := s.learnFrom(ctx, voter)
-		if err == nil || ctx.Err() != nil {
-			return
-		}
-		s.cfg.Logger.Debug("cannot fetch the registry state", "peer", voter, "error", err)
-	}
-}
-
-func (s *Service) learnFrom(ctx context.Context, voter string) error {
-	ctx, cancel := stall.WithTimeout(ctx, learnTimeout)
-	defer cancel()
-	var reply edgereelv1.RegistryStateReply
-	err := meshcall.Ask(ctx, s.cfg.Mesh, voter, MethodState, &edgereelv1.RegistryStateRequest{Version: messageVersion, RegistrySeq: s.State().Seq(), Rules: newestRules}, &reply)
-	if err != nil || len(reply.GetState()) == 0 {
-		return err
-	}
-	return s.cfg.Machine.learn(reply.GetState())
 }

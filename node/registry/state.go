@@ -22,8 +22,8 @@ type State struct {
 	rules   int
 	seq     uint64
 	atMS    int64
-	studios map[string]*Studio
-	games   map[string]*Game
+	studios table[*Studio]
+	games   table[*storedGame]
 	trust   *Trust
 	log     auditLog
 	byToken bool
@@ -33,11 +33,19 @@ type State struct {
 	keepsFirstCaps, keepsSecondCaps bool
 	// operators is shared between states, so a change replaces the map.
 	operators map[string]*wallet.Operator
-	placement *placement.Placement
+	// operatorBytes holds the size of each encoded profile, and pins the number of catalogues that
+	// pin each version of a game.
+	operatorBytes table[int]
+	pins          table[map[string]int]
+	placement     *placement.Placement
 	// reservations holds each operator's unsigned grants. It is shared like operators.
 	reservations map[string][]reservation
 	pots         Pots
 	languages    languageFiles
+	// languageEdits has a row for each operator whose languages have changed.
+	languageEdits table[struct{}]
+	// restoredSeq is that of the snapshot, which does not say what changed before it.
+	restoredSeq uint64
 	// recent are the last applied operations, oldest first.
 	recent []applied
 	known  map[string]applied
@@ -53,7 +61,7 @@ type applied struct {
 
 // NewState returns an empty registry.
 func NewState() *State {
-	return &State{rules: firstRules, studios: map[string]*Studio{}, games: map[string]*Game{}, known: map[string]applied{}}
+	return &State{rules: firstRules, known: map[string]applied{}}
 }
 
 // Seq returns the sequence number, which increases with each applied operation other than
@@ -64,24 +72,35 @@ func (s *State) Seq() uint64 { return s.seq }
 func (s *State) AtMS() int64 { return s.atMS }
 
 // Studio returns a studio, or nil if it does not exist. Callers must not modify it.
-func (s *State) Studio(name string) *Studio { return s.studios[name] }
+func (s *State) Studio(name string) *Studio { return s.studios.get(name) }
 
 // Studios lists the studios by name.
-func (s *State) Studios() []*Studio {
-	return slices.SortedFunc(maps.Values(s.studios), func(a, b *Studio) int { return cmp.Compare(a.Name, b.Name) })
+func (s *State) Studios() (all []*Studio) {
+	for _, st := range s.studios {
+		all = append(all, st.value)
+	}
+	return all
 }
 
 // Game returns a game, or nil if it does not exist. Callers must not modify it.
-func (s *State) Game(id string) *Game { return s.games[id] }
+func (s *State) Game(id string) *Game {
+	if g := s.games.get(id); g != nil {
+		return g.Game
+	}
+	return nil
+}
 
 // Games lists the games by id.
-func (s *State) Games() []*Game {
-	return slices.SortedFunc(maps.Values(s.games), func(a, b *Game) int { return cmp.Compare(a.ID, b.ID) })
+func (s *State) Games() (all []*Game) {
+	for _, g := range s.games {
+		all = append(all, g.value.Game)
+	}
+	return all
 }
 
 // Release returns a release, or nil if it does not exist. Callers must not modify it.
 func (s *State) Release(game, version string) *Release {
-	if g := s.games[game]; g != nil {
+	if g := s.Game(game); g != nil {
 		return g.Release(version)
 	}
 	return nil
@@ -90,13 +109,24 @@ func (s *State) Release(game, version string) *Release {
 // Releases returns the releases of a game, or of all games if game is "". They are
 // sorted by game and then in push order.
 func (s *State) Releases(game string) []*Release {
+	if g := s.Game(game); g != nil {
+		return slices.Clone(g.Releases)
+	}
 	var all []*Release
-	for _, g := range s.Games() {
-		if game == "" || g.ID == game {
-			all = append(all, g.Releases...)
+	if game == "" {
+		all = slices.Grow(all, s.countReleases())
+		for _, g := range s.games {
+			all = append(all, g.value.Releases...)
 		}
 	}
 	return all
+}
+
+func (s *State) countReleases() (n int) {
+	for _, g := range s.games {
+		n += len(g.value.Releases)
+	}
+	return n
 }
 
 // KeyOf returns the signing key with the given ID and the studio that owns it. It also
@@ -140,7 +170,7 @@ type Desired struct {
 // Desired returns the desired state of a game. It returns false if the game has never
 // had a canary or a live version.
 func (s *State) Desired(game string) (Desired, bool) {
-	g := s.games[game]
+	g := s.Game(game)
 	if g == nil || g.ChangedSeq == 0 {
 		return Desired{}, false
 	}
@@ -190,8 +220,7 @@ func build(r *Release) *Build {
 
 // Hold lists the release files that every voter must keep.
 type Hold struct {
-	// Modules must be loaded. They are approved, in play, or possibly needed by an
-	// open round.
+	// Modules are approved or have been played. A voter loads those of [State.WithoutRetired].
 	Modules []Digest
 	// Blobs are kept on disk: the modules and documents of every release and revision that
 	// passed its check or needs review.
@@ -278,6 +307,9 @@ func (s *State) Snapshot() ([]byte, error) {
 func (s *State) forLearner(rules uint32) ([]byte, error) {
 	c := *s
 	c.trust, c.log, c.reservations, c.pots = nil, auditLog{}, nil, Pots{}
+	if rules < roomRules {
+		c.rules = min(c.rules, areaRules)
+	}
 	if rules < compareRules {
 		c = *c.withoutComparisons()
 	}
@@ -325,23 +357,25 @@ func Restore(b []byte) (*State, error) {
 	}
 	s := NewState()
 	s.rules, s.seq, s.atMS, s.recent = max(doc.Rules, firstRules), doc.Seq, doc.AtMS, doc.Recent
+	s.restoredSeq = doc.Seq
 	s.trust, s.log, s.byToken = doc.Trust, s.log.with(doc.Log...), doc.ByToken
 	s.placement, s.reservations, s.pots, s.keepsFirstDraws, s.keepsFirstCaps = doc.Placement, doc.Reservations, doc.Pots, doc.KeepsFirstDraws, doc.KeepsFirstCaps
 	s.languages, s.keepsSecondCaps = doc.Languages, doc.KeepsSecondCaps
 	if err := cmp.Or(s.restoreOperators(doc.Operators), s.languages.check()); err != nil {
 		return nil, fmt.Errorf("read registry: %w", err)
 	}
+	s.noteLanguages(slices.Collect(maps.Keys(s.languages.ByOperator))...)
 	for _, st := range doc.Studios {
-		if st == nil || s.studios[st.Name] != nil {
+		if st == nil || s.Studio(st.Name) != nil {
 			return nil, errors.New("read registry: a studio is missing or listed twice")
 		}
-		s.studios[st.Name] = st
+		s.studios.put(st.Name, s.seq, st)
 	}
 	for _, g := range doc.Games {
-		if g == nil || s.games[g.ID] != nil || slices.ContainsFunc(g.Releases, isIncomplete) {
+		if g == nil || s.Game(g.ID) != nil || slices.ContainsFunc(g.Releases, isIncomplete) {
 			return nil, errors.New("read registry: a game or a release is missing or listed twice")
 		}
-		s.games[g.ID] = g
+		s.games.put(g.ID, s.seq, (&storedGame{Game: g}).measure(nil, s.seq))
 	}
 	for _, a := range doc.Recent {
 		s.known[a.ID] = a

@@ -7,7 +7,8 @@
 // fetches it from another node and logs both events. A shard that this node leads is
 // updated within a second of the node seeing a registry change. Only the shard decides
 // which version a player gets (PROTOCOL 16). This package never removes a release's
-// blobs.
+// blobs. It loads the versions that can be played or rolled back to, and an older one only
+// while an open round or an auditor needs it. The files of retired versions are fetched last.
 //
 // # Concurrency
 //

@@ -19,11 +19,35 @@ import (
 // workers send their results to the done channel.
 type installer struct {
 	*Service
-	busy  map[blobs.Digest]workload
-	retry map[blobs.Digest]attempt
-	done  chan installed
+	sweep registry.Sweep
+	// queued holds each waiting blob's highest rank. An entry in queues that has another rank is skipped.
+	queued map[blobs.Digest]rank
+	queues [ranks][workloads][]blobs.Digest
+	busy   map[blobs.Digest]pool
+	retry  map[blobs.Digest]attempt
+	done   chan installed
+	// unloaded holds the games that are needed and not loaded yet, and large the tables that the
+	// registry lists as large.
+	unloaded, large map[blobs.Digest]bool
 	// movedAside is the store's count of corrupt blobs when the installer last listed it.
 	movedAside uint64
+}
+
+// rank orders the installs. Those before document also load a game.
+type rank int
+
+const (
+	wantedGame rank = iota // a call is waiting for it
+	playableGame
+	document
+	retiredFile
+	ranks
+)
+
+// pool is a set of workers. Retired files have their own, so that they delay nothing.
+type pool struct {
+	kind    workload
+	retired bool
 }
 
 // workload is a kind of install. Each has its own workers, because a large table can take
@@ -50,67 +74,174 @@ type installed struct {
 }
 
 func newInstaller(s *Service) *installer {
-	return &installer{Service: s, busy: map[blobs.Digest]workload{}, retry: map[blobs.Digest]attempt{}, done: make(chan installed, workloads*installers)}
+	return &installer{
+		Service: s, queued: map[blobs.Digest]rank{}, busy: map[blobs.Digest]pool{}, retry: map[blobs.Digest]attempt{},
+		unloaded: map[blobs.Digest]bool{}, large: map[blobs.Digest]bool{}, done: make(chan installed, 2*workloads*installers),
+	}
 }
 
 func (in *installer) run(ctx context.Context) {
-	tick := time.NewTicker(lookEvery)
+	tick, unload := time.NewTicker(lookEvery), time.NewTicker(unloadEvery)
 	defer tick.Stop()
+	defer unload.Stop()
+	state, changed := in.cfg.Registry.Changed()
+	in.begin(ctx, state)
 	for {
-		state, changed := in.cfg.Registry.Changed()
-		in.begin(ctx, state)
 		select {
 		case <-ctx.Done():
 			return
 		case <-changed:
+			state, changed = in.cfg.Registry.Changed()
+			in.queueEdited(state)
+			in.publish(state)
 		case <-in.wake:
+			in.queueWanted()
 		case <-tick.C:
+			state, changed = in.cfg.Registry.Changed()
+			in.begin(ctx, state)
+		case <-unload.C:
+			in.unloadIdle(ctx)
 		case d := <-in.done:
-			in.end(d)
+			wasNeeded := in.unloaded[d.digest]
+			if in.end(d); wasNeeded {
+				in.publish(state)
+			}
+		}
+		in.start(ctx)
+	}
+}
+
+// begin looks for missing blobs and starts installing them. This also retries failed installs.
+func (in *installer) begin(ctx context.Context, state *registry.State) {
+	in.unloadUnreadable()
+	in.forgetMovedAside()
+	in.queueEdited(state)
+	readsShards := in.sweep.AtStart(state)
+	in.queueFiles(in.sweep.Next(state))
+	in.queueWanted()
+	if readsShards {
+		for _, d := range in.inShards() {
+			in.queue(d, playableGame, smallBlob)
+		}
+	}
+	in.publish(state)
+	in.start(ctx)
+}
+
+func (in *installer) queueWanted() {
+	for _, d := range in.wantedGames() {
+		in.queue(d, wantedGame, smallBlob)
+	}
+}
+
+func (in *installer) queueEdited(state *registry.State) {
+	edited := in.sweep.Edited(state)
+	// A blob that no release needs may be deleted, and needed again after a later push.
+	for _, d := range in.cfg.Hold(edited.WithoutRetired()).Blobs {
+		if in.has(blobs.Digest(d), document) && !in.cfg.Blobs.Has(blobs.Digest(d)) {
+			in.mu.Lock()
+			delete(in.have, blobs.Digest(d))
+			in.mu.Unlock()
+		}
+	}
+	in.queueFiles(edited)
+}
+
+// queueFiles queues what this node lacks of the releases in a view of the registry.
+func (in *installer) queueFiles(view *registry.State) {
+	kinds := map[registry.Digest]workload{}
+	for _, r := range view.ReleasesAndRevisions() {
+		if kinds[r.FrontEnd] = frontEnd; r.ModuleBytes >= blobs.LargeBytes {
+			in.large[blobs.Digest(r.Module)] = true
+		}
+	}
+	current := in.cfg.Hold(view.WithoutRetired())
+	for _, d := range current.Modules {
+		in.queue(blobs.Digest(d), playableGame, kinds[d])
+	}
+	for _, d := range current.Blobs {
+		in.queue(blobs.Digest(d), document, kinds[d])
+	}
+	for _, d := range in.cfg.Hold(view).Blobs {
+		in.queue(blobs.Digest(d), retiredFile, kinds[d])
+	}
+}
+
+// has reports whether an install of that rank has nothing left to do.
+func (in *installer) has(d blobs.Digest, r rank) bool {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	if r < document {
+		return in.loaded[d] != nil
+	}
+	return in.have[d]
+}
+
+// queue adds a missing blob. kind applies unless it is a game or a large table.
+func (in *installer) queue(d blobs.Digest, r rank, kind workload) {
+	if in.has(d, r) {
+		return
+	}
+	if r < document {
+		in.unloaded[d] = true
+	}
+	if before, waits := in.queued[d]; waits && before <= r {
+		return
+	}
+	if r < document || in.large[d] { // thousands of documents may be waiting
+		kind = in.workloadOf(d, in.large[d])
+	}
+	in.queued[d], in.queues[r][kind] = r, append(in.queues[r][kind], d)
+}
+
+// start begins as many installs as there are free workers. Retired files wait until no other does.
+func (in *installer) start(ctx context.Context) {
+	running, othersWait := map[pool]int{}, false
+	for _, p := range in.busy {
+		running[p]++
+	}
+	for r := range ranks {
+		if r == retiredFile && othersWait {
+			return
+		}
+		for kind := range workloads {
+			p, waiting := pool{kind, r == retiredFile}, in.queues[r][kind]
+			var later []blobs.Digest
+			for ; len(waiting) > 0 && running[p] < installers; waiting = waiting[1:] {
+				d := waiting[0]
+				if highest, waits := in.queued[d]; !waits || highest != r {
+					continue
+				}
+				if _, busy := in.busy[d]; busy {
+					later = append(later, d)
+					continue
+				}
+				if delete(in.queued, d); !in.has(d, r) && !time.Now().Before(in.retry[d].at) {
+					in.busy[d] = p
+					running[p]++
+					in.wg.Go(func() { in.done <- installed{d, in.install(ctx, d, r < document)} })
+				}
+			}
+			in.queues[r][kind], othersWait = append(waiting, later...), othersWait || len(waiting) > 0
 		}
 	}
 }
 
-// begin starts installing as many missing blobs as the worker limit allows. Game
-// modules take priority over documents.
-func (in *installer) begin(ctx context.Context, state *registry.State) {
-	in.unloadUnreadable()
-	in.forgetMovedAside()
-	load, keep := in.missing(state)
+// publish updates the metrics and [Service.Loading]. The latter ignores a table that keeps failing,
+// since it may never arrive.
+func (in *installer) publish(state *registry.State) {
+	var inPlay []*registry.Release
+	if len(in.unloaded) > 0 {
+		inPlay = state.TakingRounds()
+	}
 	in.mu.Lock()
-	count := len(in.loaded)
-	in.mu.Unlock()
-	in.cfg.Metrics.Modules(count, len(load))
-	in.loading.Store(in.loadsTableInPlay(state, load))
-	var running [workloads]int
-	for _, kind := range in.busy {
-		running[kind]++
-	}
-	now := time.Now()
-	large, zips := largeModules(state), frontEnds(state)
-	start := func(d blobs.Digest, load bool) {
-		if _, busy := in.busy[d]; busy || now.Before(in.retry[d].at) {
-			return
-		}
-		kind := smallBlob
-		if zips[d] && !load {
-			kind = frontEnd
-		} else if load || large[d] { // thousands of documents may be waiting
-			kind = in.workloadOf(d, large[d])
-		}
-		if running[kind] == installers {
-			return
-		}
-		running[kind]++
-		in.busy[d] = kind
-		in.wg.Go(func() { in.done <- installed{d, in.install(ctx, d, load)} })
-	}
-	for _, d := range load {
-		start(d, true)
-	}
-	for _, d := range keep {
-		start(d, false)
-	}
+	defer in.mu.Unlock()
+	maps.DeleteFunc(in.unloaded, func(d blobs.Digest, _ bool) bool { return in.loaded[d] != nil })
+	in.cfg.Metrics.Modules(len(in.loaded), len(in.unloaded))
+	in.loading.Store(slices.ContainsFunc(inPlay, func(r *registry.Release) bool {
+		d := blobs.Digest(r.Module)
+		return r.ModuleBytes >= blobs.LargeBytes && in.unloaded[d] && in.failures[d] <= 1
+	}))
 }
 
 // forgetMovedAside marks the blobs as missing that any reader of the store found corrupt.
@@ -125,26 +256,6 @@ func (in *installer) forgetMovedAside() {
 	}
 }
 
-func largeModules(state *registry.State) map[blobs.Digest]bool {
-	large := map[blobs.Digest]bool{}
-	for _, r := range state.Releases("") {
-		if r.ModuleBytes >= blobs.LargeBytes {
-			large[blobs.Digest(r.Module)] = true
-		}
-	}
-	return large
-}
-
-func frontEnds(state *registry.State) map[blobs.Digest]bool {
-	zips := map[blobs.Digest]bool{}
-	for _, r := range state.ReleasesAndRevisions() {
-		if !r.FrontEnd.IsZero() {
-			zips[blobs.Digest(r.FrontEnd)] = true
-		}
-	}
-	return zips
-}
-
 // workloadOf prefers the size on disk, because a starting node's registry may still be empty.
 func (in *installer) workloadOf(d blobs.Digest, listedAsLarge bool) workload {
 	switch size, err := in.cfg.Blobs.Stat(d); {
@@ -156,59 +267,37 @@ func (in *installer) workloadOf(d blobs.Digest, listedAsLarge bool) workload {
 	return smallBlob
 }
 
-// loadsTableInPlay ignores a table that keeps failing, since it may never arrive.
-func (in *installer) loadsTableInPlay(state *registry.State, load []blobs.Digest) bool {
-	in.mu.Lock()
-	defer in.mu.Unlock()
-	return len(load) > 0 && slices.ContainsFunc(state.Releases(""), func(r *registry.Release) bool {
-		d := blobs.Digest(r.Module)
-		return state.TakesRounds(r) && r.ModuleBytes >= blobs.LargeBytes && slices.Contains(load, d) && in.failures[d] <= 1
-	})
-}
-
 // Loading reports whether this node is still fetching or verifying a large table that is in play.
 func (s *Service) Loading() bool { return s.loading.Load() }
 
-// missing lists the games that are not loaded, and the blobs that are not
-// stored.
-func (in *installer) missing(state *registry.State) (load, keep []blobs.Digest) {
-	need := in.needed(state)
-	hold := in.cfg.Hold(state)
-	in.mu.Lock()
-	defer in.mu.Unlock()
-	for _, d := range need {
-		if in.loaded[d] == nil && !slices.Contains(load, d) {
-			load = append(load, d)
-		}
+// needed returns the games that this node should have loaded: those requested with Want, those
+// that its shards still refer to, and those that can be played or rolled back to.
+func (s *Service) needed(state *registry.State) map[blobs.Digest]bool {
+	all := map[blobs.Digest]bool{}
+	for _, d := range append(s.wantedGames(), s.inShards()...) {
+		all[d] = true
 	}
-	held := make(map[blobs.Digest]bool, len(hold.Blobs))
-	for _, d := range hold.Blobs {
-		held[blobs.Digest(d)] = true
-		if !in.have[blobs.Digest(d)] && !slices.Contains(load, blobs.Digest(d)) {
-			keep = append(keep, blobs.Digest(d))
-		}
+	for _, d := range s.cfg.Hold(state.WithoutRetired()).Modules {
+		all[blobs.Digest(d)] = true
 	}
-	// A blob that no release needs may be deleted, and needed again after a later push.
-	maps.DeleteFunc(in.have, func(d blobs.Digest, _ bool) bool { return !held[d] })
-	return load, keep
+	return all
 }
 
-// needed returns the games that this node should have loaded: those requested with
-// Want, those that its shards still refer to, and those that the registry requires.
-func (s *Service) needed(state *registry.State) []blobs.Digest {
+// wantedGames returns the games that were requested with Want and are not loaded yet.
+func (s *Service) wantedGames() []blobs.Digest {
 	s.mu.Lock()
-	all := slices.Collect(maps.Keys(s.wanted))
-	s.mu.Unlock()
-	slices.SortFunc(all, func(a, b blobs.Digest) int { return slices.Compare(a[:], b[:]) })
+	defer s.mu.Unlock()
+	maps.DeleteFunc(s.wanted, func(d blobs.Digest, _ bool) bool { return s.loaded[d] != nil && s.loaded[d].file.Err() == nil })
+	return slices.SortedFunc(maps.Keys(s.wanted), func(a, b blobs.Digest) int { return slices.Compare(a[:], b[:]) })
+}
+
+func (s *Service) inShards() (all []blobs.Digest) {
 	for _, shard := range s.replicas() {
 		shard.View(func(sh *wallet.Shard) {
 			for _, d := range sh.Pinned() {
 				all = append(all, blobs.Digest(d))
 			}
 		})
-	}
-	for _, d := range s.cfg.Hold(state).Modules {
-		all = append(all, blobs.Digest(d))
 	}
 	return all
 }

@@ -85,7 +85,7 @@ func TestInstaller_FrontEndsDelayNoGame(t *testing.T) {
 		hold.Blobs = append(hold.Blobs, zip)
 		game.Releases = append(game.Releases, &registry.Release{Game: game.ID, Version: fmt.Sprint("1.0.", i), Phase: registry.Retired, FrontEnd: zip})
 	}
-	snapshot, err := json.Marshal(map[string]any{"version": 1, "games": []registry.Game{game}})
+	snapshot, err := json.Marshal(map[string]any{"version": 1, "seq": 1, "games": []registry.Game{game}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -138,10 +138,8 @@ func (s *Service) openModule(ctx context.Context, d blobs.Digest) (*loaded, erro
 func (s *Service) metersOf(d blobs.Digest) []uint16 {
 	var versions []uint16
 	state, _ := s.cfg.Registry.Changed()
-	for _, r := range state.Releases("") {
-		if r.Module == registry.Digest(d) {
-			versions = append(versions, cmp.Or(r.MeterVersion, meter.Oldest))
-		}
+	for _, r := range state.ReleasesOfModule(registry.Digest(d)) {
+		versions = append(versions, cmp.Or(r.MeterVersion, meter.Oldest))
 	}
 	if len(versions) == 0 {
 		return []uint16{meter.Oldest}

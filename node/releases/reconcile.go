@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -26,6 +27,11 @@ type reconciler struct {
 	// that this node's copy of the registry does not know about. The function beyond
 	// defines this condition.
 	ahead map[string]time.Time
+	// due holds the games that have not been found equal to the registry's yet. sweep adds to it,
+	// and starts again at each new leadership or ledger version.
+	due     map[string]bool
+	sweep   registry.Sweep
+	version uint8
 }
 
 type waiting struct {
@@ -34,90 +40,91 @@ type waiting struct {
 }
 
 func newReconciler(s *Service, shard Shard) *reconciler {
-	return &reconciler{Service: s, shard: shard, waits: map[string]waiting{}, ahead: map[string]time.Time{}}
+	return &reconciler{Service: s, shard: shard, waits: map[string]waiting{}, ahead: map[string]time.Time{}, due: map[string]bool{}}
 }
 
 func (r *reconciler) run(ctx context.Context) {
 	tick := time.NewTicker(lookEvery)
 	defer tick.Stop()
-	for {
+	for ticked := true; ; {
 		state, changed := r.cfg.Registry.Changed()
 		if r.shard.Leads() {
-			r.compare(ctx, state)
+			r.compare(ctx, state, ticked)
 		} else {
 			clear(r.ahead) // these observations would be stale when this node next leads
+			r.sweep = registry.Sweep{}
 		}
 		select {
 		case <-ctx.Done():
 			return
 		case <-changed:
+			ticked = false
 		case <-tick.C:
+			ticked = true
 		}
 	}
 }
 
-// compare proposes an update for every game whose catalogue entry differs from the
-// registry.
-func (r *reconciler) compare(ctx context.Context, state *registry.State) {
-	held := map[string]wallet.GameBuilds{}
-	version := uint8(0)
-	r.shard.View(func(sh *wallet.Shard) {
-		version = sh.Head().Version
-		for _, b := range sh.Builds() {
-			held[b.Game] = b
-		}
-	})
-	if version < releaseVersion {
+// compare proposes an update for every changed game whose catalogue entry differs from the
+// registry. After a tick it also checks some others, which another leader may have changed.
+func (r *reconciler) compare(ctx context.Context, state *registry.State, ticked bool) {
+	before := r.version
+	if r.shard.View(func(sh *wallet.Shard) { r.version = sh.Head().Version }); r.version != before {
+		r.sweep = registry.Sweep{}
+	}
+	if r.version < releaseVersion {
 		return
 	}
-	desired, settings := state.AllDesired(), shardsettings.Settings{Games: map[string]shardsettings.Game{}}
-	for _, want := range desired {
-		least := leastStake(state, &want)
-		order := r.release(&want, least)
-		if version >= pinsVersion {
-			for _, b := range state.Replaced(want.Game) {
-				order.Replaced = append(order.Replaced, *buildOf(b))
-			}
-		}
-		if version >= stakesVersion {
-			order.StakeLimits = r.stakeLimits(least)
-		}
-		if version == wallet.Version {
-			r.raiseMeters(order)
-		}
-		settings.Games[want.Game] = shardsettings.Game{Release: *order}
+	games := r.sweep.Edited(state).Games()
+	if ticked {
+		games = append(games, r.sweep.Next(state).Games()...)
 	}
-	missing := r.missing(settings)
-	for _, want := range desired {
-		have, known := held[want.Game]
-		switch order := new(settings.Games[want.Game].Release); {
-		case ctx.Err() != nil:
+	for _, g := range games {
+		r.due[g.ID] = true
+	}
+	for _, game := range slices.Sorted(maps.Keys(r.due)) {
+		if ctx.Err() != nil || !r.shard.Leads() {
 			return
-		case known && beyond(&have, order):
-			r.overtake(ctx, &have)
-		case missing[want.Game] == nil || known && canStay(&have, order, version):
-			delete(r.waits, want.Game)
-			delete(r.ahead, want.Game)
-		case !r.waitsForModule(&want):
-			r.order(ctx, missing[want.Game])
+		}
+		if want, released := state.Desired(game); !released || r.follow(ctx, state, &want) {
+			delete(r.due, game)
+			delete(r.waits, game)
+			delete(r.ahead, game)
 		}
 	}
 }
 
-// missing returns the releases that the shard lacks, by game.
-func (r *reconciler) missing(want shardsettings.Settings) map[string]*wallet.Release {
-	var ops []wallet.Op
-	var err error
-	if r.shard.View(func(sh *wallet.Shard) { ops, err = shardsettings.Missing(sh, want, wallet.Meta{}) }); err != nil {
-		r.cfg.Logger.Warn("cannot compare the shard's catalogue with the registry; retrying", "shard", r.shard.Shard(), "error", err)
-	}
-	releases := map[string]*wallet.Release{}
-	for _, op := range ops {
-		if release, ok := op.(*wallet.Release); ok {
-			releases[release.Game] = release
+// follow moves the shard towards a game's desired state, and reports whether it was there already.
+func (r *reconciler) follow(ctx context.Context, state *registry.State, want *registry.Desired) bool {
+	least := leastStake(state, want)
+	order := r.release(want, least)
+	if r.version >= pinsVersion {
+		for _, b := range state.Replaced(want.Game) {
+			order.Replaced = append(order.Replaced, *buildOf(b))
 		}
 	}
-	return releases
+	if r.version >= stakesVersion {
+		order.StakeLimits = r.stakeLimits(least)
+	}
+	if r.version == wallet.Version {
+		r.raiseMeters(order)
+	}
+	var have wallet.GameBuilds
+	var held wallet.Release
+	var known bool
+	r.shard.View(func(sh *wallet.Shard) {
+		have, known = sh.BuildsOf(want.Game)
+		held, _ = sh.ReleaseOf(want.Game)
+	})
+	switch {
+	case known && beyond(&have, order):
+		r.overtake(ctx, &have)
+	case !shardsettings.LacksRelease(held, *order) || known && canStay(&have, order, r.version):
+		return true
+	case !r.waitsForModule(want):
+		r.order(ctx, order)
+	}
+	return false
 }
 
 // overtakeAfter is how long a shard must appear ahead of the registry before the

@@ -1,7 +1,6 @@
 package releases
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -138,6 +137,8 @@ type loaded struct {
 	// file is the open outcome table of the game. It is nil for a WebAssembly module.
 	file       *table.File
 	verifiedAt time.Time
+	// idleRounds counts the calls of unloadIdle since the game was last needed or used.
+	idleRounds int
 }
 
 // New returns a Service with the built-in games loaded. Call Start to begin the
@@ -211,25 +212,31 @@ func (s *Service) Game(digest [32]byte) gamelogic.Game {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if l := s.loaded[digest]; l != nil && l.file.Err() == nil {
+		l.idleRounds = 0
 		return l.game
 	}
 	return nil
 }
 
-// AwaitGame is like Game, but waits while the game is being installed, which can take minutes
-// for a table. One failed attempt does not end the wait, because that is how a corrupt file
-// is found and replaced.
+// AwaitGame is like Game, but loads a retired version, and waits while the game is being installed,
+// which can take minutes for a table. One failed attempt does not end the wait, because that is how
+// a corrupt file is found and replaced.
 func (s *Service) AwaitGame(ctx context.Context, digest [32]byte) gamelogic.Game {
+	if g := s.Game(digest); g != nil {
+		return g
+	}
+	state, _ := s.cfg.Registry.Changed()
+	if slices.ContainsFunc(state.ReleasesOfModule(digest), func(r *registry.Release) bool { return r.Played }) {
+		s.Want(digest)
+	} else if !s.needed(state)[digest] {
+		return s.Game(digest)
+	}
 	for {
-		if g := s.Game(digest); g != nil {
-			return g
-		}
 		s.mu.Lock()
 		failures := s.failures[digest]
 		s.mu.Unlock()
-		state, _ := s.cfg.Registry.Changed()
-		if failures > 1 || s.ctx.Err() != nil || !slices.Contains(s.needed(state), digest) || !wait.For(ctx, lookEvery/10) {
-			return s.Game(digest)
+		if g := s.Game(digest); g != nil || failures > 1 || s.ctx.Err() != nil || !wait.For(ctx, lookEvery/50) {
+			return g
 		}
 	}
 }
@@ -293,7 +300,7 @@ func (s *Service) Status() []Module {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	all := map[blobs.Digest]Module{}
-	for _, d := range needed {
+	for d := range needed {
 		all[d] = Module{Digest: d}
 	}
 	for d, l := range s.loaded {
@@ -304,9 +311,7 @@ func (s *Service) Status() []Module {
 		m.Digest, m.Trouble = d, text
 		all[d] = m
 	}
-	return slices.SortedFunc(maps.Values(all), func(a, b Module) int {
-		return cmp.Compare(a.Digest.String(), b.Digest.String())
-	})
+	return slices.SortedFunc(maps.Values(all), func(a, b Module) int { return slices.Compare(a.Digest[:], b.Digest[:]) })
 }
 
 // troubled records a blob's latest error for Status to report. An empty text clears

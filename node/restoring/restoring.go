@@ -42,7 +42,8 @@ func (r restoredRegistry) Placement() *placement.Placement { return r.State().Pl
 func (r restoredRegistry) Place(next *placement.Placement) error {
 	op := &registry.Op{Place: &registry.Place{Next: *next}}
 	if next.Areas != nil {
-		op.Version = int(registry.SupportedRules())
+		const firstRulesWithAreas = 7
+		op.Version = firstRulesWithAreas
 	}
 	return r.apply(op)
 }

@@ -2259,7 +2259,10 @@ type RegistryStateRequest struct {
 	// state.
 	RegistrySeq uint64 `protobuf:"varint,2,opt,name=registry_seq,json=registrySeq,proto3" json:"registry_seq,omitempty"`
 	// The newest version of the registry's rules that the caller can read. v0.2.0 sends 0.
-	Rules         uint32 `protobuf:"varint,3,opt,name=rules,proto3" json:"rules,omitempty"`
+	Rules uint32 `protobuf:"varint,3,opt,name=rules,proto3" json:"rules,omitempty"`
+	// Asks for one piece of what has changed, in place of the whole state. It is JSON that says
+	// what the caller has. Releases up to v0.7.0 ignore it.
+	Position      []byte `protobuf:"bytes,4,opt,name=position,proto3" json:"position,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2315,12 +2318,21 @@ func (x *RegistryStateRequest) GetRules() uint32 {
 	return 0
 }
 
+func (x *RegistryStateRequest) GetPosition() []byte {
+	if x != nil {
+		return x.Position
+	}
+	return nil
+}
+
 type RegistryStateReply struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
 	Version     uint32                 `protobuf:"varint,1,opt,name=version,proto3" json:"version,omitempty"`
 	RegistrySeq uint64                 `protobuf:"varint,2,opt,name=registry_seq,json=registrySeq,proto3" json:"registry_seq,omitempty"`
 	// The whole registry in its snapshot encoding; empty when nothing is newer.
-	State         []byte `protobuf:"bytes,3,opt,name=state,proto3" json:"state,omitempty"`
+	State []byte `protobuf:"bytes,3,opt,name=state,proto3" json:"state,omitempty"`
+	// The piece that position asked for, as JSON; empty when nothing is newer.
+	Piece         []byte `protobuf:"bytes,4,opt,name=piece,proto3" json:"piece,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2372,6 +2384,13 @@ func (x *RegistryStateReply) GetRegistrySeq() uint64 {
 func (x *RegistryStateReply) GetState() []byte {
 	if x != nil {
 		return x.State
+	}
+	return nil
+}
+
+func (x *RegistryStateReply) GetPiece() []byte {
+	if x != nil {
+		return x.Piece
 	}
 	return nil
 }
@@ -3841,15 +3860,17 @@ const file_edgereel_v1_mesh_proto_rawDesc = "" +
 	"\x06result\x18\x03 \x01(\fR\x06result\x12\x16\n" +
 	"\x06leader\x18\x04 \x01(\tR\x06leader\x122\n" +
 	"\arefusal\x18\x05 \x01(\v2\x18.edgereel.v1.ErrorDetailR\arefusal\x12\x18\n" +
-	"\amessage\x18\x06 \x01(\tR\amessage\"i\n" +
+	"\amessage\x18\x06 \x01(\tR\amessage\"\x85\x01\n" +
 	"\x14RegistryStateRequest\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12!\n" +
 	"\fregistry_seq\x18\x02 \x01(\x04R\vregistrySeq\x12\x14\n" +
-	"\x05rules\x18\x03 \x01(\rR\x05rules\"g\n" +
+	"\x05rules\x18\x03 \x01(\rR\x05rules\x12\x1a\n" +
+	"\bposition\x18\x04 \x01(\fR\bposition\"}\n" +
 	"\x12RegistryStateReply\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12!\n" +
 	"\fregistry_seq\x18\x02 \x01(\x04R\vregistrySeq\x12\x14\n" +
-	"\x05state\x18\x03 \x01(\fR\x05state\"V\n" +
+	"\x05state\x18\x03 \x01(\fR\x05state\x12\x14\n" +
+	"\x05piece\x18\x04 \x01(\fR\x05piece\"V\n" +
 	"\x0eTalliesRequest\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x12\n" +
 	"\x04game\x18\x02 \x01(\tR\x04game\x12\x16\n" +

@@ -1603,7 +1603,11 @@ func (x *RtpAlarm) GetSuspended() bool {
 type ListReleasesRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Empty lists all games.
-	Game          string `protobuf:"bytes,1,opt,name=game,proto3" json:"game,omitempty"`
+	Game string `protobuf:"bytes,1,opt,name=game,proto3" json:"game,omitempty"`
+	// If positive, the list ends with the game that brings it to this many releases.
+	PageReleases uint32 `protobuf:"varint,2,opt,name=page_releases,json=pageReleases,proto3" json:"page_releases,omitempty"`
+	// Starts the list at this game. Use the previous response's next_game.
+	FromGame      string `protobuf:"bytes,3,opt,name=from_game,json=fromGame,proto3" json:"from_game,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1645,10 +1649,26 @@ func (x *ListReleasesRequest) GetGame() string {
 	return ""
 }
 
+func (x *ListReleasesRequest) GetPageReleases() uint32 {
+	if x != nil {
+		return x.PageReleases
+	}
+	return 0
+}
+
+func (x *ListReleasesRequest) GetFromGame() string {
+	if x != nil {
+		return x.FromGame
+	}
+	return ""
+}
+
 type ListReleasesResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Releases      []*Release             `protobuf:"bytes,1,rep,name=releases,proto3" json:"releases,omitempty"`
-	RegistrySeq   uint64                 `protobuf:"varint,2,opt,name=registry_seq,json=registrySeq,proto3" json:"registry_seq,omitempty"`
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	Releases    []*Release             `protobuf:"bytes,1,rep,name=releases,proto3" json:"releases,omitempty"`
+	RegistrySeq uint64                 `protobuf:"varint,2,opt,name=registry_seq,json=registrySeq,proto3" json:"registry_seq,omitempty"`
+	// The first game of the next page, or empty after the last page.
+	NextGame      string `protobuf:"bytes,3,opt,name=next_game,json=nextGame,proto3" json:"next_game,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1695,6 +1715,13 @@ func (x *ListReleasesResponse) GetRegistrySeq() uint64 {
 		return x.RegistrySeq
 	}
 	return 0
+}
+
+func (x *ListReleasesResponse) GetNextGame() string {
+	if x != nil {
+		return x.NextGame
+	}
+	return ""
 }
 
 type GetReleaseRequest struct {
@@ -2372,12 +2399,15 @@ const file_edgereel_v1_studio_proto_rawDesc = "" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x16\n" +
 	"\x06reason\x18\x03 \x01(\tR\x06reason\x12\x13\n" +
 	"\x05at_ms\x18\x04 \x01(\x03R\x04atMs\x12\x1c\n" +
-	"\tsuspended\x18\x05 \x01(\bR\tsuspended\")\n" +
+	"\tsuspended\x18\x05 \x01(\bR\tsuspended\"k\n" +
 	"\x13ListReleasesRequest\x12\x12\n" +
-	"\x04game\x18\x01 \x01(\tR\x04game\"k\n" +
+	"\x04game\x18\x01 \x01(\tR\x04game\x12#\n" +
+	"\rpage_releases\x18\x02 \x01(\rR\fpageReleases\x12\x1b\n" +
+	"\tfrom_game\x18\x03 \x01(\tR\bfromGame\"\x88\x01\n" +
 	"\x14ListReleasesResponse\x120\n" +
 	"\breleases\x18\x01 \x03(\v2\x14.edgereel.v1.ReleaseR\breleases\x12!\n" +
-	"\fregistry_seq\x18\x02 \x01(\x04R\vregistrySeq\"A\n" +
+	"\fregistry_seq\x18\x02 \x01(\x04R\vregistrySeq\x12\x1b\n" +
+	"\tnext_game\x18\x03 \x01(\tR\bnextGame\"A\n" +
 	"\x11GetReleaseRequest\x12\x12\n" +
 	"\x04game\x18\x01 \x01(\tR\x04game\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\tR\aversion\"\x9c\x01\n" +

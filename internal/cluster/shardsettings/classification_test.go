@@ -101,7 +101,7 @@ func TestEveryFieldOfAShardIsClassified(t *testing.T) {
 		shard: {
 			"version byTokenSeq operators games quarantined directory",
 			`cluster number epoch epochs seq chain nowMS anchorMS anchorBy setBackMS resumedMS guessed steps accounts books cash cashOrder expired checkpoints tallies pots claims readings demo
-			openRounds stateBytes stateBytesOf pins packedState applying work pack scratch slot fresh reading proposer sinceMS keysAdded`,
+			openRounds stateBytes stateBytesOf pins pinnedBy packedState applying work pack scratch slot fresh reading proposer sinceMS keysAdded`,
 		},
 		packed.Type:                          {"persons", "generations names wallets cashKeys keyFiles offloadedKeys keyCheck unlinked undone inRound inOutbox cashSinceMS"},
 		games.Type.Elem().Elem():             {"release halted", ""},

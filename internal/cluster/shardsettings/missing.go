@@ -71,7 +71,7 @@ func missingGames(sh *wallet.Shard, want Settings, meta wallet.Meta, quarantines
 	for _, name := range slices.Sorted(maps.Keys(want.Games)) {
 		game := want.Games[name]
 		have, known := held[name]
-		if lacksRelease(have.Release, game.Release) {
+		if LacksRelease(have.Release, game.Release) {
 			game.Release.Meta = cmp.Or(game.Release.Meta, meta)
 			ops = append(ops, &game.Release)
 		} else if known {
@@ -89,9 +89,9 @@ func missingGames(sh *wallet.Shard, want Settings, meta wallet.Meta, quarantines
 	return ops
 }
 
-// lacksRelease reports whether the ledger would accept want in place of have. At the same
+// LacksRelease reports whether the ledger would accept want in place of have. At the same
 // registry sequence, it accepts only other stake limits, other replaced builds and newer fuel meters.
-func lacksRelease(have, want wallet.Release) bool {
+func LacksRelease(have, want wallet.Release) bool {
 	if want.RegistrySeq != have.RegistrySeq || want.RegistrySeq == 0 {
 		return want.RegistrySeq > have.RegistrySeq
 	}

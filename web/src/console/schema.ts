@@ -200,7 +200,7 @@ export interface ListStudiosRequest {  }
 export interface StudioKey { keyId: string; publicKey: string; state: string; reason: string; addedAtMs: string; revokedAtMs: string }
 export interface Studio { studio: string; keys: StudioKey[] }
 export interface ListStudiosResponse { studios: Studio[] }
-export interface ListReleasesRequest { game: string }
+export interface ListReleasesRequest { game: string; pageReleases: number; fromGame: string }
 export interface ReleaseStep { state: string; person: string; reason: string; atMs: string; shareX10000: number; actor: string; personVerified: boolean; acceptedReport: string }
 export interface CheckProgress { node: string; stage: string; done: string; total: string; remainingMs: string; exceedsBudget: boolean }
 export interface RulesChange { language: string; path: string; oldText: string; newText: string; material: boolean }
@@ -209,7 +209,7 @@ export interface RtpAlarm { mode: string; kind: string; reason: string; atMs: st
 export interface ReleaseRevision { version: string; lastStep: ReleaseStep }
 export interface RevisionSwitch { version: string; atMs: string }
 export interface Release { game: string; version: string; family: string; variant: string; studio: string; keyId: string; state: string; canaryShareX10000: number; module: string; envelope: string; parSheet: string; report: string; moduleBytes: string; modes: Mode[]; history: ReleaseStep[]; registrySeq: string; frontEnd: string; unproved: boolean; check: CheckProgress; review: ReleaseReview; alarms: RtpAlarm[]; pinned: boolean; revises: string; revisions: ReleaseRevision[]; switches: RevisionSwitch[] }
-export interface ListReleasesResponse { releases: Release[]; registrySeq: string }
+export interface ListReleasesResponse { releases: Release[]; registrySeq: string; nextGame: string }
 export interface GetReleaseRequest { game: string; version: string }
 export interface ModeTally { version: string; mode: string; rounds: string; incidents: string; returnX1000000: string }
 export interface ShardRelease { shard: number; liveVersion: string; canaryVersion: string; canaryShareX10000: number; enabled: boolean; quarantined: boolean; tallies: ModeTally[]; pinnedVersions: string[] }

@@ -38,6 +38,8 @@ type History struct {
 	// blobs and the first keyFiles key files are known to be in the target.
 	blobs    map[blobs.Digest]bool
 	keyFiles int
+	// checkedSeq is the last state of the registry all of whose files are in blobs.
+	checkedSeq uint64
 	// lacksKeyFiles is true if the last upload did not reach the shard's newest key file.
 	lacksKeyFiles bool
 }
@@ -144,7 +146,7 @@ func (r Registry) UploadHistory(ctx context.Context, w *backup.Writer, h *Histor
 	if h.blobs == nil {
 		h.blobs = map[blobs.Digest]bool{}
 	}
-	for _, digest := range r.wantedBlobs(state) {
+	for _, digest := range r.wantedBlobs(state.EditedAfter(h.checkedSeq)) {
 		if h.blobs[digest] {
 			continue
 		}
@@ -155,7 +157,7 @@ func (r Registry) UploadHistory(ctx context.Context, w *backup.Writer, h *Histor
 		h.blobs[digest], failed = err == nil, cmp.Or(failed, err)
 	}
 	if failed == nil {
-		h.Seq = h.wantSeq
+		h.Seq, h.checkedSeq = h.wantSeq, h.wantSeq
 	}
 	return failed
 }

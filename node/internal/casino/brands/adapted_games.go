@@ -89,12 +89,15 @@ func unenforcedRules(p wallet.PresentationRules) string {
 // that have a table and a front end. Only those can have the adapter.
 func offeredTables(state *registry.State, o *wallet.Operator) (offered []*registry.Release) {
 	for _, r := range state.Releases("") {
+		if r.Kind != "table" {
+			continue
+		}
 		inPlay := r.Phase == registry.Live || r.Phase == registry.Canary
 		if pin := o.PinnedVersion(r.Game); pin != "" {
 			inPlay = r.Version == pin
 		}
-		listed := o.Settings.Catalogue == nil || slices.ContainsFunc(o.Settings.Catalogue.Games, func(g wallet.OfferedGame) bool { return g.Game == r.Game })
-		if files := r.InForce(); inPlay && listed && r.Kind == "table" && !files.FrontEnd.IsZero() {
+		_, listed := o.Offer(r.Game, "")
+		if files := r.InForce(); inPlay && listed && !files.FrontEnd.IsZero() {
 			offered = append(offered, files)
 		}
 	}

@@ -59,7 +59,11 @@ func (returns Returns) highest(ctx context.Context, o *wallet.Operator, pool *wa
 }
 
 func (returns Returns) checkPool(ctx context.Context, state *registry.State, o *wallet.Operator, pool *wallet.JackpotPool) (modeReturn, error) {
-	playable := slices.DeleteFunc(state.Releases(""), func(r *registry.Release) bool { return !r.InPlay() && !r.Replaced && r.Phase != registry.Approved })
+	var playable []*registry.Release
+	for _, game := range slices.Sorted(slices.Values(pool.Games)) {
+		playable = append(playable, state.Releases(game)...)
+	}
+	playable = slices.DeleteFunc(playable, func(r *registry.Release) bool { return !r.InPlay() && !r.Replaced && r.Phase != registry.Approved })
 	best, err := returns.highest(ctx, o, pool, playable...)
 	if err != nil || best.rtp == nil || !best.exceedsStake(jackpot.Share(pool)) {
 		return best, err

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/edgereel/edgereel/internal/cluster/shardsettings"
@@ -33,36 +35,46 @@ type Reconciler struct {
 // Run keeps a shard up to date while this node leads it, until ctx is done. It completes the
 // changes whose calls did not reach every shard.
 func (r Reconciler) Run(ctx context.Context, shard Shard) {
-	for {
+	compared := map[string]profiles{}
+	for seq := uint64(0); ; {
 		_, changed := r.Registry()
 		select {
 		case <-ctx.Done():
 			return
 		case <-changed:
 		case <-time.After(wait.UntilNext(reconcileEvery)):
+			seq = 0
 		}
-		if err := r.reconcile(ctx, shard); err != nil && ctx.Err() == nil {
+		state, _ := r.Registry()
+		err := r.reconcile(ctx, shard, state, seq, compared)
+		if seq = state.Seq(); err != nil && ctx.Err() == nil {
 			r.Log.WarnContext(ctx, "a shard's settings differ from the registry's; retrying", "error", err)
 		}
 	}
 }
 
-func (r Reconciler) reconcile(ctx context.Context, shard Shard) (err error) {
+// profiles identifies a shard's and the registry's copy of a profile. Neither is ever modified.
+type profiles struct{ inShard, inRegistry *wallet.OperatorSettings }
+
+// reconcile sends the profiles that have changed after a sequence number. If that is 0, it also
+// passes to Overtake the shard's profiles that are not in compared yet, and adds them.
+func (r Reconciler) reconcile(ctx context.Context, shard Shard, state *registry.State, afterSeq uint64, compared map[string]profiles) (err error) {
 	if !shard.Leads() {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, reconcileTimeout)
 	defer cancel()
-	state, _ := r.Registry()
 	want := shardsettings.Settings{RequiresTokens: r.ByToken(), Operators: map[string]*wallet.Operator{}}
-	for _, profile := range state.Operators() {
+	for _, profile := range state.OperatorsEditedAfter(afterSeq) {
 		want.Operators[profile.Operator] = profile
 	}
 	var ops []wallet.Op
 	var held []wallet.Operator
 	var version uint8
 	shard.View(func(sh *wallet.Shard) {
-		held, version = sh.OperatorProfiles(), sh.Head().Version
+		if version = sh.Head().Version; afterSeq == 0 {
+			held = sh.OperatorProfiles()
+		}
 		ops, err = shardsettings.Missing(sh, want, wallet.Meta{}) // a profile keeps the Meta of its change
 	})
 	for _, op := range ops {
@@ -78,5 +90,18 @@ func (r Reconciler) reconcile(ctx context.Context, shard Shard) (err error) {
 			err = errors.Join(err, failed)
 		}
 	}
-	return errors.Join(err, r.Overtake(ctx, held))
+	fresh := map[string]profiles{}
+	held = slices.DeleteFunc(held, func(o wallet.Operator) bool {
+		stored := state.Operator(o.Operator)
+		if stored == nil {
+			return false
+		}
+		fresh[o.Operator] = profiles{o.Settings, stored.Settings}
+		return compared[o.Operator] == fresh[o.Operator]
+	})
+	failed := r.Overtake(ctx, held)
+	if failed == nil {
+		maps.Copy(compared, fresh)
+	}
+	return errors.Join(err, failed)
 }

@@ -80,13 +80,13 @@ func (f *follower) poll(ctx context.Context) {
 
 func (f *follower) watchReleases() {
 	state := f.service.Registry.State()
-	if state == f.state {
+	if f.state != nil && state.Seq() == f.state.Seq() {
 		return
 	}
 	old := f.modes
 	f.state, f.modes = state, map[modeKey]*watchedMode{}
-	for _, r := range state.Releases("") {
-		if !state.TakesRounds(r) || r.Report.IsZero() {
+	for _, r := range state.TakingRounds() {
+		if r.Report.IsZero() {
 			continue
 		}
 		limits, err := f.service.limitsOf(r)

@@ -68,10 +68,9 @@ func (s *Service) Run(ctx context.Context, caughtUp func(context.Context) bool) 
 	s.awaitRegistry(ctx, caughtUp)
 	for {
 		var raised []telemetry.RTPAlarm
-		state := s.Registry.State()
-		for _, r := range state.Releases("") {
+		for _, r := range s.Registry.State().TakingRounds() {
 			for _, a := range r.Alarms {
-				if a.Kind != "" && state.TakesRounds(r) {
+				if a.Kind != "" {
 					raised = append(raised, telemetry.RTPAlarm{Game: r.Game, Version: r.Version, Mode: a.Mode, Kind: string(a.Kind), Suspended: a.Suspended})
 					s.raise(ctx, registry.RaiseAlarm{Game: r.Game, Version: r.Version, Mode: a.Mode, Kind: a.Kind, SinceMS: a.ClearedMS}, a.Reason)
 				}

@@ -41,10 +41,9 @@ func (r CanaryReleases) Canaries() []canary.Canary {
 // release check report.
 func (r CanaryReleases) Live() []canary.Canary {
 	var list []canary.Canary
-	state := r.Registry.State()
-	for _, release := range state.Releases("") {
+	for _, release := range r.Registry.State().TakingRounds() {
 		// Built-in games have no report.
-		if state.TakesRounds(release) && release.Phase != registry.Canary && !release.Report.IsZero() {
+		if release.Phase != registry.Canary && !release.Report.IsZero() {
 			list = append(list, canary.Canary{Game: release.Game, Version: release.Version, Module: wallet.Hash(release.Module)})
 		}
 	}

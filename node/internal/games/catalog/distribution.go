@@ -68,7 +68,8 @@ func (d Distribution) hasModule(ctx context.Context, voter string, r *registry.R
 	return err == nil && has || meshcall.OlderBuild(err)
 }
 
-// countVoters asks all voters at once, and counts those for which has returns true.
+// countVoters asks all voters at once, and counts those for which has returns true. It stops at
+// a majority, so that a region that is down delays nothing.
 func countVoters(ctx context.Context, voters []string, has func(ctx context.Context, voter string) bool) int {
 	ctx, cancel := context.WithTimeout(ctx, distributionCallTimeout)
 	defer cancel()
@@ -76,8 +77,8 @@ func countVoters(ctx context.Context, voters []string, has func(ctx context.Cont
 	var asking sync.WaitGroup
 	for _, voter := range voters {
 		asking.Go(func() {
-			if has(ctx, voter) {
-				count.Add(1)
+			if has(ctx, voter) && int(count.Add(1)) > len(voters)/2 {
+				cancel()
 			}
 		})
 	}

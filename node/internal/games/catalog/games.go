@@ -1,6 +1,8 @@
 package catalog
 
 import (
+	"slices"
+
 	"github.com/edgereel/edgereel/api"
 	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/internal/cluster/replica"
@@ -26,23 +28,36 @@ type Games struct {
 // List returns the released and built-in games. Each entry says whether the game is
 // enabled for play.
 func (c Games) List() []gateway.Game {
-	enabled := map[string]bool{}
+	var ids []string
+	for _, g := range c.Registry.State().Games() {
+		ids = append(ids, g.ID)
+	}
+	return c.list(ids, c.Modules)
+}
+
+// Only is like List, but limited to one game.
+func (c Games) Only(game string) []gateway.Game {
+	return c.list([]string{game}, slices.DeleteFunc(slices.Clone(c.Modules), func(m gamelogic.Game) bool { return m.Manifest().ID != game }))
+}
+
+func (c Games) list(released []string, builtIn []gamelogic.Game) []gateway.Game {
 	// A node without replicas cannot see which games the shards have enabled. Listing
 	// a disabled game as enabled is safe, because the shard checks again on every game
 	// round.
 	replicas := c.Replicas()
 	unknown := len(replicas) == 0
-	for _, r := range replicas {
-		r.Group.View(func(sh *wallet.Shard) {
-			for _, g := range sh.Games() {
-				enabled[g.Game] = enabled[g.Game] || g.Enabled
-			}
+	enabled := func(game string) bool {
+		return slices.ContainsFunc(replicas, func(r *replica.Replica) bool {
+			var entry wallet.Catalogue
+			r.Group.View(func(sh *wallet.Shard) { entry, _ = sh.Game(game) })
+			return entry.Enabled
 		})
 	}
 	state := c.Registry.State()
 	var list []gateway.Game
 	known := map[string]bool{}
-	for _, want := range state.AllDesired() {
+	for _, game := range released {
+		want, _ := state.Desired(game)
 		b := want.Live
 		if b == nil {
 			b = want.Canary
@@ -51,20 +66,20 @@ func (c Games) List() []gateway.Game {
 			continue
 		}
 		known[want.Game] = true
-		g := gateway.Game{ID: want.Game, Version: b.Version, Digest: b.Digest.String(), Modes: listedModes(b.Modes), Enabled: enabled[want.Game] || unknown && want.Enabled}
+		g := gateway.Game{ID: want.Game, Version: b.Version, Digest: b.Digest.String(), Modes: listedModes(b.Modes), Enabled: enabled(game) || unknown && want.Enabled}
 		if loaded := c.Releases.Game(b.Digest); loaded != nil {
 			g.Manifest = loaded.Manifest()
 		}
 		list = append(list, g)
 	}
-	for _, m := range c.Modules {
+	for _, m := range builtIn {
 		man := m.Manifest()
 		if known[man.ID] {
 			continue
 		}
 		list = append(list, gateway.Game{
 			ID: man.ID, Version: man.Release, Digest: wallet.Hash(m.Digest()).String(), Modes: listedModes(registry.Declared(man).Modes),
-			Enabled: unknown || enabled[man.ID], Manifest: man,
+			Enabled: unknown || enabled(man.ID), Manifest: man,
 		})
 	}
 	return list
@@ -143,8 +158,13 @@ func (c Games) OpenModule(text string) ([]byte, error) {
 	if err != nil {
 		return nil, api.Refuse("invalid", "%s", err)
 	}
-	module, ok := c.Releases.Game(digest).(*gamelogic.Module)
-	if !ok || !isOpen(c.Config, module.Manifest().ID) {
+	module, loaded := c.Releases.Game(digest).(*gamelogic.Module)
+	if loaded && isOpen(c.Config, module.Manifest().ID) {
+		return c.Blobs.Read(digest)
+	}
+	// A retired version is not loaded, but its players can still verify their rounds.
+	releases := c.Registry.State().ReleasesOfModule(registry.Digest(digest))
+	if !c.Blobs.Has(digest) || !slices.ContainsFunc(releases, func(r *registry.Release) bool { return isOpenRelease(c.Config, r) }) {
 		return nil, api.Refuse("unknown_blob", "no module %s is open to players", digest)
 	}
 	return c.Blobs.Read(digest)

@@ -82,8 +82,8 @@ func (r *Rules) remember(file blobs.Digest, rules *gamerules.Rules) {
 // fileOf returns the digest of the PAR sheet whose rules are in force for a module. It returns the
 // module's own digest for a built-in game, and zero if there is no sheet.
 func (r *Rules) fileOf(module blobs.Digest) (blobs.Digest, error) {
-	releases := r.catalog.Registry.State().Releases("")
-	i := slices.IndexFunc(releases, func(x *registry.Release) bool { return x.Played && blobs.Digest(x.Module) == module })
+	releases := r.catalog.Registry.State().ReleasesOfModule(registry.Digest(module))
+	i := slices.IndexFunc(releases, func(x *registry.Release) bool { return x.Played })
 	switch _, builtIn := r.builtIn[module]; {
 	case builtIn && (i < 0 || releases[i].InForce() == releases[i]):
 		return module, nil

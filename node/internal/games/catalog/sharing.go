@@ -45,11 +45,15 @@ func frontEnds(state *registry.State) (zips []registry.Digest) {
 
 func (s Sharing) openModules(state *registry.State) (modules []registry.Digest) {
 	for _, r := range state.Releases("") {
-		if r.Played && r.Kind == "wasm" && isOpen(s.Config, r.Game) {
+		if isOpenRelease(s.Config, r) {
 			modules = append(modules, r.Module)
 		}
 	}
 	return modules
+}
+
+func isOpenRelease(cfg *config.Config, r *registry.Release) bool {
+	return r.Played && r.Kind == "wasm" && isOpen(cfg, r.Game)
 }
 
 // isOpen reports whether players may download a game's module.

@@ -166,7 +166,12 @@ func (s *StudioService) ListReleases(ctx context.Context, req *edgereelv1.ListRe
 	if game := req.GetGame(); game != "" && len(list) == 0 {
 		return nil, unknownRelease(game, "")
 	}
-	for _, r := range list {
+	list = slices.DeleteFunc(list, func(r *registry.Release) bool { return r.Game < req.GetFromGame() })
+	for i, r := range list {
+		if page := int(req.GetPageReleases()); page > 0 && i >= page && r.Game != list[i-1].Game {
+			res.NextGame = r.Game
+			break
+		}
 		m := releaseMessage(state, r)
 		m.Check = s.Progress(r)
 		res.Releases = append(res.Releases, m)

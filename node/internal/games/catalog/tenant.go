@@ -61,9 +61,9 @@ func visibleReleases(ctx context.Context, state *registry.State, game string) []
 // an auditor does not get its rivals' modules.
 func mayReadModule(ctx context.Context, state *registry.State, module registry.Digest) bool {
 	claims, caller := gateway.ClaimsOf(ctx), callerOf(ctx, state)
-	return slices.ContainsFunc(state.Releases(""), func(r *registry.Release) bool {
+	return slices.ContainsFunc(state.ReleasesOfModule(module), func(r *registry.Release) bool {
 		switch {
-		case r.Module != module || !r.Played:
+		case !r.Played:
 			return false
 		case claims.HasRole(token.RoleAdmin):
 			return true

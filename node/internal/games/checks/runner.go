@@ -74,9 +74,10 @@ type task struct {
 func (r *Runner) Run(ctx context.Context) {
 	r.removeOrphans()
 	tasks := map[string]task{}
+	var sweep registry.Sweep
 	for {
 		state, changed := r.Registry.Changed()
-		r.reconcile(ctx, state, tasks)
+		r.reconcile(ctx, state, sweep.Edited(state), tasks)
 		select {
 		case <-changed:
 		case <-ctx.Done():
@@ -88,7 +89,7 @@ func (r *Runner) Run(ctx context.Context) {
 	}
 }
 
-func (r *Runner) reconcile(ctx context.Context, state *registry.State, tasks map[string]task) {
+func (r *Runner) reconcile(ctx context.Context, state, edited *registry.State, tasks map[string]task) {
 	for attempt, t := range tasks {
 		now := state.Release(t.draft.Game, t.draft.Version)
 		ended := now == nil || !now.Checking() || now.Attempt != attempt
@@ -102,7 +103,7 @@ func (r *Runner) reconcile(ctx context.Context, state *registry.State, tasks map
 			r.Expire(filesOf(t.draft)...)
 		}
 	}
-	for _, draft := range state.Releases("") {
+	for _, draft := range edited.Releases("") {
 		if _, started := tasks[draft.Attempt]; draft.Checking() && !started {
 			tasks[draft.Attempt] = r.start(ctx, draft)
 		}

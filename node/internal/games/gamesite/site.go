@@ -147,7 +147,7 @@ func (d *download) extend(by time.Duration) {
 // stays published, because open pages still load its files.
 func (s *Site) isPublished(at location) bool {
 	known, state := s.published.Load(), s.Registry()
-	if known == nil || known.state != state {
+	if known == nil || known.state.Seq() != state.Seq() {
 		known = &published{state, map[location]bool{}}
 		for _, r := range state.ReleasesAndRevisions() {
 			if r.ServesFrontEnd() {

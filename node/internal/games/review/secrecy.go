@@ -102,8 +102,8 @@ func (s *Secrecy) decide(module wallet.Hash) (_ secrecy, decided bool) {
 	if hasNoChoices(s.Modules.Game(module)) || slices.Contains(referenceModules(), module) {
 		return secrecy{}, true
 	}
-	releases := s.Registry().Releases("")
-	at := slices.IndexFunc(releases, func(r *registry.Release) bool { return r.Played && r.Module == registry.Digest(module) })
+	releases := s.Registry().ReleasesOfModule(registry.Digest(module))
+	at := slices.IndexFunc(releases, func(r *registry.Release) bool { return r.Played })
 	switch {
 	case at < 0:
 		return secrecy{}, false
@@ -140,18 +140,24 @@ func hasNoChoices(game gamelogic.Game) bool {
 // Watch calls publish, until ctx is done, for each release whose draws earlier nodes may have
 // exposed. It passes true at first, and false once the release takes no rounds or is found harmless.
 func (s *Secrecy) Watch(ctx context.Context, publish func(game, version string, exposed bool)) {
-	published := map[registry.Digest]bool{}
+	published := map[registry.Digest]*registry.Release{}
 	for {
-		state := s.Registry()
-		for _, r := range state.Releases("") {
-			if !r.Played {
+		exposed := map[registry.Digest]*registry.Release{}
+		for _, r := range s.Registry().TakingRounds() {
+			if exposed[r.Module] != nil || !s.recounted(ctx, wallet.Hash(r.Module)).exposed {
 				continue
 			}
-			if exposed := state.TakesRounds(r) && s.recounted(ctx, wallet.Hash(r.Module)).exposed; exposed != published[r.Module] {
-				published[r.Module] = exposed
-				publish(r.Game, r.Version, exposed)
+			if exposed[r.Module] = published[r.Module]; published[r.Module] == nil {
+				exposed[r.Module] = r
+				publish(r.Game, r.Version, true)
 			}
 		}
+		for module, r := range published {
+			if exposed[module] == nil {
+				publish(r.Game, r.Version, false)
+			}
+		}
+		published = exposed
 		if !wait.For(ctx, watchEvery) {
 			return
 		}

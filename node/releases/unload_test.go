@@ -1,0 +1,71 @@
+package releases_test
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/edgereel/edgereel/internal/testkit/poll"
+	"github.com/edgereel/edgereel/node/registry"
+	"github.com/edgereel/edgereel/storage/blobs"
+	"github.com/edgereel/edgereel/wallet"
+)
+
+// promote makes a further version of the desk's game live. Its module is at the other node.
+func (d *desk) promote(version string) registry.Digest {
+	d.t.Helper()
+	r := *d.ledger.State().Releases(d.game.ID)[1]
+	r.Version, r.Module = version, d.put(d.rebuilt(version))
+	d.do(registry.Op{ID: version, Person: "ann", Draft: &registry.DraftOp{Release: r}})
+	d.do(registry.Op{Person: "ann", Verdict: &registry.Verdict{Game: r.Game, Version: version, Attempt: version, Passed: true, Report: r.Report}})
+	for _, to := range []registry.Phase{registry.Approved, registry.Live} {
+		d.do(registry.Op{Person: "ben", Move: &registry.Move{Game: r.Game, Version: version, To: to}})
+	}
+	return r.Module
+}
+
+func TestService_LoadsARetiredVersionOnlyWhileItIsUsed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		d := newDesk(t)
+		d.founded()
+		d.shard.apply(t, &wallet.Activate{Version: 2})
+		must(t, d.service.Close())
+		d.absent = true
+		lost := d.approved(d.rebuilt("lost"))
+		d.move(registry.Live, 0)
+		modules := []registry.Digest{lost, d.promote("9.0.1"), d.promote("9.0.2"), d.promote("9.0.3")}
+		expectLoaded := func(when, want string) {
+			t.Helper()
+			poll.Schedule{Limit: 5 * time.Minute, Interval: time.Second}.NoError(t, when, func() error {
+				got := ""
+				for _, m := range d.service.Status() {
+					if i := slices.Index(modules, registry.Digest(m.Digest)); i >= 0 && m.Loaded {
+						got += fmt.Sprint(i)
+					}
+				}
+				if got = string(slices.Sorted(slices.Values([]byte(got)))); got != want {
+					return fmt.Errorf("the versions %q are loaded, want %q", got, want)
+				}
+				return nil
+			})
+		}
+
+		d.open()
+		expectLoaded("a new node that cannot get the oldest version", "23")
+		poll.Until(t, "a retired version is stored", time.Minute, func() bool { return d.blobs.Has(blobs.Digest(modules[1])) })
+		expectLoaded("after storing it", "23")
+		if d.service.AwaitGame(t.Context(), modules[1]) == nil || d.service.AwaitGame(t.Context(), lost) != nil {
+			t.Fatal("an auditor must get the stored version, and not the lost one")
+		}
+		for range 10 {
+			if <-time.After(time.Minute); !d.loaded(modules[1]) {
+				t.Fatal("a version was unloaded while an auditor used it")
+			}
+		}
+		expectLoaded("after the audit", "23")
+		d.do(registry.Op{Person: "ben", Move: &registry.Move{Game: d.game.ID, Version: "9.0.3", To: registry.RolledBack}})
+		expectLoaded("after a rollback", "12")
+	})
+}
