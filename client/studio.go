@@ -63,10 +63,18 @@ func (s *Studio) Studios(ctx context.Context) ([]*edgereelv1.Studio, error) {
 // Releases lists the releases of a game, or of all games if game is empty.
 func (s *Studio) Releases(ctx context.Context, game string) (*edgereelv1.ListReleasesResponse, error) {
 	const pageReleases = 1000
+	list := func(request *edgereelv1.ListReleasesRequest) (*edgereelv1.ListReleasesResponse, error) {
+		return invoke(ctx, &s.handle, operation{kind: "list_releases", timeout: studioCall}, (*node).ListReleases, request)
+	}
+	if game != "" {
+		return list(&edgereelv1.ListReleasesRequest{Game: game})
+	}
 	all := &edgereelv1.ListReleasesResponse{}
 	for from := ""; ; {
-		request := &edgereelv1.ListReleasesRequest{Game: game, PageReleases: pageReleases, FromGame: from}
-		page, err := invoke(ctx, &s.handle, operation{kind: "list_releases", timeout: studioCall}, (*node).ListReleases, request)
+		page, err := list(&edgereelv1.ListReleasesRequest{PageReleases: pageReleases, FromGame: from})
+		if CodeOf(err) == codeUnknownField { // v0.7.0 has no pages
+			return list(&edgereelv1.ListReleasesRequest{})
+		}
 		if err != nil {
 			return nil, err
 		}

@@ -119,9 +119,9 @@ async function open(t, page, names, answer, roles = ["auditor"]) {
   const nodes = [...names].map((name) => ({ name, region: name, url: name }));
   const api = new made.Api({ nodes }, `.${btoa(JSON.stringify({ roles }))}`);
   return async () => {
-    made.draw(made[page], { api, route: {} });
+    made.draw(made[page], { api, route: { query: {} } });
     await new Promise(setImmediate);
-    return made.draw(made[page], { api, route: {} });
+    return made.draw(made[page], { api, route: { query: {} } });
   };
 }
 
@@ -139,6 +139,7 @@ function cluster({
   silent = "",
   dead = "",
   untold,
+  nextGame,
   tally,
   shardIds,
   moves = [],
@@ -182,7 +183,7 @@ function cluster({
   };
   const answer = (node, procedure) => {
     if ((silent + dead).includes(node)) return undefined;
-    if (procedure === "ListReleases") return { releases: [release] };
+    if (procedure === "ListReleases") return { releases: [release], nextGame };
     if (procedure === "GetBlob") return { data: btoa(sheet), size: String(sheet.length) };
     if (procedure === "GetPlacement") return { moves, movesDone: moves.length > 0 ? 1 : 0 };
     if (procedure === "GetBackup") return backup;
@@ -288,6 +289,7 @@ for (const [page, when, setup, tone, text = /./] of [
     "none",
     /0 outside, 1 not evaluated.*depends on choices/,
   ],
+  ["Games", "further games follow on another page", { nextGame: "z" }, "none"],
   ["Games", "a tally is missing", { ...two, untold: 2 }, "held", /^(?!.*\[good\])/],
   ["Games", "the token cannot list shards", { ...two, untold: 2, roles: ["studio"] }, "none", /^(?!.*\[good\])/],
 ]) {

@@ -3,7 +3,7 @@ import { State, Table } from "../common/parts";
 import { usePoll } from "../common/poll";
 import { actedBy } from "./actor";
 import { AlarmState } from "./alarms";
-import { type Api, sum } from "./api";
+import { type Api, listReleases, sum } from "./api";
 import { Claim, Unproved } from "./claim";
 import { leftOut } from "./coverage";
 import { ReleaseState, ReleaseView } from "./release";
@@ -15,6 +15,8 @@ const promise = "Each game pays its declared RTP";
 const deviations = 3.29;
 /** With fewer rounds than this, rare large wins make the normal approximation meaningless. */
 const leastRounds = 10_000;
+/** Each release in play costs a call to every voter, so a large catalogue is shown in pages. */
+const pageReleases = 500;
 
 interface Sheet {
   modes?: { name: string; sd?: string; rtp_worst?: string; rtp_optimal?: string }[];
@@ -66,13 +68,13 @@ async function returnsOf(api: Api, { game, version, modes, parSheet, alarms = []
 
 export function Games({ api, route: { view, query } }: { api: Api; route: Route }) {
   if (view === "release") return <ReleaseView api={api} game={query.game ?? ""} version={query.version ?? ""} />;
-  return <Overview api={api} />;
+  return <Overview api={api} fromGame={query.from ?? ""} />;
 }
 
-function Overview({ api }: { api: Api }) {
+function Overview({ api, fromGame }: { api: Api; fromGame: string }) {
   const auditor = api.roles.includes("auditor");
-  const { value, error } = usePoll("releases", 5000, async () => {
-    const { releases } = await api.any("StudioService/ListReleases", {});
+  const { value, error } = usePoll(`releases ${fromGame}`, 5000, async () => {
+    const { releases, nextGame } = await listReleases(api, pageReleases, fromGame);
     const played = releases.filter(({ state, pinned }) => state === "live" || state === "canary" || pinned);
     const [returns, statuses] = await Promise.all([
       Promise.all(played.map((release) => returnsOf(api, release))),
@@ -81,11 +83,13 @@ function Overview({ api }: { api: Api }) {
     ]);
     return {
       releases,
+      nextGame,
       modes: returns.flat().map((m) => ({ ...m, gap: statuses && leftOut(api, statuses, m.shards) })),
     };
   });
   if (!value) return <Unproved promise={promise} error={error} />;
-  const { releases, modes } = value;
+  const { releases, nextGame, modes } = value;
+  const partial = Boolean(fromGame || nextGame);
   const gap = modes.find((m) => m.gap)?.gap;
   const [judged, outside] = [modes.filter((m) => m.band !== undefined), modes.filter((m) => m.outside)];
   const alarmed = modes.filter((m) => m.alarm);
@@ -101,7 +105,7 @@ function Overview({ api }: { api: Api }) {
             ? "act"
             : outside.length > 0 || gap
               ? "held"
-              : judged.length > 0 && auditor
+              : judged.length > 0 && auditor && !partial
                 ? "good"
                 : "none"
         }
@@ -111,6 +115,12 @@ function Overview({ api }: { api: Api }) {
         {judged.length - outside.length} inside the band, {outside.length} outside, {modes.length - judged.length} not
         evaluated yet. {auditor ? gap : "The auditor role is needed to confirm that all shards are included."}
       </Claim>
+      {partial && (
+        <p>
+          This page covers only the games from {releases[0]?.game} to {releases.at(-1)?.game}.{" "}
+          {nextGame && <a href={linkTo("games", { from: nextGame })}>Show the next games</a>}
+        </p>
+      )}
       <h2>Return to player</h2>
       <Table
         label="Return to player"

@@ -1,12 +1,13 @@
 import { useEffect, useState } from "preact/hooks";
 import { messageOf, type Site } from "../common/site";
-import { Api, Refusal } from "./api";
+import { Api, listReleases, Refusal } from "./api";
 
 /** Validates a token with a call that the brand's access policy covers. */
 async function check(api: Api): Promise<void> {
   try {
     if (api.can("auditor", "admin")) await api.any("ClusterService/Status", {});
-    else await api.any(api.can("studio") ? "StudioService/ListReleases" : "BrandService/ListBrands", {});
+    else if (api.can("studio")) await listReleases(api, 1);
+    else await api.any("BrandService/ListBrands", {});
   } catch (error) {
     if (!(error instanceof Refusal && error.code === "signature_missing")) throw error;
     throw new Error(
