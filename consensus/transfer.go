@@ -173,6 +173,27 @@ func (g *Group) willing(targets []string) (fit fitness, unfit error) {
 	return fit, unfit
 }
 
+// GiveToReady transfers leadership to the first voter which says that it could serve at once, and
+// does nothing if none does. Requests are served while it asks them.
+func (g *Group) GiveToReady(ctx context.Context) error {
+	voters := slices.DeleteFunc(slices.Clone(g.Voters()), func(v string) bool { return v == g.cfg.Node })
+	ready := make(chan []string, len(voters))
+	var questions sync.WaitGroup
+	defer questions.Wait()
+	for _, v := range voters {
+		questions.Go(func() {
+			fit, _ := g.willing([]string{v}) // an unfit voter is no failure
+			ready <- slices.Concat(fit.well, fit.slow)
+		})
+	}
+	for range voters {
+		if target := <-ready; len(target) > 0 {
+			return g.tryGive(ctx, target)
+		}
+	}
+	return nil
+}
+
 func (p *proposer) transfer(target string) error {
 	p.settle()
 	if mutantBlindTransfer {

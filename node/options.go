@@ -130,6 +130,9 @@ type Options struct {
 	// SegmentRecords is the number of records in a journal segment, or 0 for the
 	// default. It must be the same on all nodes and must never change.
 	SegmentRecords uint32
+	// KeyFileKeys is the number of idempotency keys in a key file, or 0 for the default and
+	// maximum of 65,536. A shard keeps up to one and a half times as many in memory.
+	KeyFileKeys uint32
 	// BackupInterval is the time between two uploads to the backup, or 0 for
 	// backup.interval_seconds. It should be the same on all nodes.
 	BackupInterval time.Duration

@@ -14,7 +14,8 @@ func (n *Node) startHistory() {
 	n.history = &history.Service{
 		Node: n.cfg.Node, Mesh: n.rpc, Record: n.trust.RecordWriteOff, WriteOffs: n.writeOffs,
 		Boundary: n.boundary, Roots: n.rootsCovered, RootsSeq: n.rootsSeq,
-		Report: n.tel.Metrics.History, KeyFiles: n.listKeyFiles, Log: n.log,
+		Report: n.tel.Metrics.History, KeyFiles: n.listKeyFiles,
+		LacksKeys: func(shard uint32) bool { return n.lacksKeys(n.replicas.Get(shard)) }, Log: n.log,
 		Journal: func(shard uint32) *storage.Journal {
 			if r := n.replicas.Get(shard); r != nil {
 				return r.Journal

@@ -8,19 +8,21 @@ import (
 
 	"github.com/edgereel/edgereel/internal/cluster/keyfiles"
 	"github.com/edgereel/edgereel/internal/cluster/replica"
+	"github.com/edgereel/edgereel/node/membership"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/storage/blobs"
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// keyFileKeys is the number of expired idempotency keys in a key file, which then has 256 KiB.
-const keyFileKeys = 16384
-
-// newKeyKeeper returns the keeper of a replica's expired idempotency keys.
+// newKeyKeeper returns the keeper of a replica's files of idempotency keys.
 func (n *Node) newKeyKeeper(r *replica.Replica) *keyfiles.Keeper {
 	return keyfiles.NewKeeper(keyfiles.Config{
-		Node: n.cfg.Node, Dir: keyfiles.DirOf(n.cfg.Data, r.Shard), Group: r.Group, Log: n.log.With("shard", r.Shard),
-		FileKeys: min(cmp.Or(n.opts.SegmentRecords, keyFileKeys), wallet.MaxKeyFileKeys), // tests shrink both kinds of files
+		Node: n.cfg.Node, Dir: keyfiles.DirOf(n.cfg.Data, r.Shard), Group: r.Group, Journal: r.Journal, Log: n.log.With("shard", r.Shard),
+		FileKeys: min(cmp.Or(n.opts.KeyFileKeys, wallet.MaxKeyFileKeys), wallet.MaxKeyFileKeys),
+		Up: func(node string) bool {
+			m, known := n.gossip.Member(node)
+			return known && m.State == membership.StateAlive
+		},
 		// Payments depend on these files, so small ones may use all space but the reserve.
 		HasSpace: func(bytes int64) bool {
 			return bytes < blobs.LargeBytes && n.disk.AllowsPack() || n.disk.HasSpace(bytes)
@@ -38,6 +40,12 @@ func (n *Node) keyKeeper(r *replica.Replica) *keyfiles.Keeper {
 	found, _ := n.keyKeepers.Load(r)
 	keeper, _ := found.(*keyfiles.Keeper)
 	return keeper
+}
+
+// lacksKeys reports whether payments would have to wait for key files if a replica led its shard.
+func (n *Node) lacksKeys(r *replica.Replica) bool {
+	keeper := n.keyKeeper(r)
+	return keeper != nil && !keeper.Ready()
 }
 
 func (n *Node) listKeyFiles(shard uint32) (count uint64, missing storage.Ranges) {

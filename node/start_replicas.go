@@ -109,7 +109,9 @@ func (h *replicaHost) open(shard placement.Shard) error {
 				Replica: r, Manager: h.manager, Mesh: h.rpc, SetTrouble: h.roster.SetTrouble, StopServing: h.stopServing,
 				Restart: h.scheduleRestart, RestartAfter: h.opts.RenewAfter, Metrics: h.tel.Metrics, Log: h.log,
 			}
-			return h.groupConfig(shard, comparer.Init())
+			cfg := h.groupConfig(shard, comparer.Init())
+			cfg.Loading = func() bool { return h.leadsAsLastResort() || h.lacksKeys(r) }
+			return cfg
 		},
 	})
 	if err != nil {

@@ -11,6 +11,7 @@ import (
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/internal/backup/archive"
 	"github.com/edgereel/edgereel/internal/backup/predecessor"
+	"github.com/edgereel/edgereel/internal/cluster/keyfiles"
 	"github.com/edgereel/edgereel/internal/cluster/placement"
 	"github.com/edgereel/edgereel/internal/cluster/reach"
 	"github.com/edgereel/edgereel/internal/cluster/replica"
@@ -109,7 +110,7 @@ func (n *Node) groupConfig(shard placement.Shard, compare *consensus.CompareConf
 	return consensus.Config{
 		Cluster: n.cfg.Cluster, RecoveredFrom: n.recovered, Node: n.cfg.Node, HomeOf: n.roster.HomeOf(shard.ID),
 		Timers: peers.Timers(&n.cfg, n.store), Transport: n.raftTransport(shard.ID), QueueSize: n.cfg.Limits.Queue, Cores: n.cores, Load: &n.load,
-		Peers: n.peers, Up: n.peers.Up, Loading: n.leadsAsLastResort, Witness: peers.Witness{Mesh: n.mesh, RPC: n.rpc}, LedgerVersion: n.peers.LedgerVersion,
+		Peers: n.peers, Up: n.peers.Up, Witness: peers.Witness{Mesh: n.mesh, RPC: n.rpc}, LedgerVersion: n.peers.LedgerVersion,
 		Compare: compare, Bootstrap: n.games.Bootstrap, Observer: observer{n.cfg.Node, n.tel.Metrics, n.router, n.roster},
 		Now: n.now, Rand: n.opts.Rand, Logger: n.log, RaftLogger: telemetry.HCLog(n.log.With("shard", shard.ID), "raft"),
 	}
@@ -120,9 +121,9 @@ func (n *Node) groupConfig(shard placement.Shard, compare *consensus.CompareConf
 func (n *Node) leadsAsLastResort() bool { return n.releases.Loading() || n.health.HasDeadLink() }
 
 // newLeaderService returns the service that handles a shard's calls while this node leads it.
-func (n *Node) newLeaderService(r *replica.Replica, keyFiles leader.KeyFiles) (service *leader.Service) {
+func (n *Node) newLeaderService(r *replica.Replica, keys *keyfiles.Keeper) (service *leader.Service) {
 	service = leader.New(leader.Config{
-		Node: n.cfg.Node, Shard: r.Shard, Group: r.Group, Journal: r.Journal, KeyFiles: keyFiles, Modules: n.releases, PreviewDraws: n.opts.PreviewDraws,
+		Node: n.cfg.Node, Shard: r.Shard, Group: r.Group, Journal: r.Journal, FindKeys: keys.Find, Modules: n.releases, PreviewDraws: n.opts.PreviewDraws,
 		Seeds: n.keys, Directory: n.keys, Metrics: n.tel.Metrics, Now: time.Now, ClusterNow: n.clock.Now, Rand: n.opts.Rand, Logger: n.log,
 		MaxStakeMinor: n.cfg.Limits.MaxStakeMinor, Freeze: r.Group.Freeze, ConfirmClocksAs: r.Group.ConfirmClocksAs, FarthestRTT: n.farthestRTT,
 		Tokens: n.keys, ByToken: n.approvals().ByToken, CasinoWallet: n.casinoWallet, OpenIdentity: n.keys.OpenIdentity,

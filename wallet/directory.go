@@ -54,7 +54,15 @@ func (s *Shard) storeClaim(o *Claim) {
 }
 
 func (o *Claim) unpack(key ID, b []byte, list []string) error {
-	r := &reader{b: b}
+	return o.unpackFrom(&reader{b: b}, key, list)
+}
+
+// checkClaim validates a packed directory entry without copying from it.
+func checkClaim(key ID, b []byte, list []string) error {
+	return new(Claim).unpackFrom(&reader{b: b, alias: true}, key, list)
+}
+
+func (o *Claim) unpackFrom(r *reader, key ID, list []string) error {
 	copy(o.Lookup[:], key[:])
 	copy(o.Lookup[16:], r.take(16))
 	o.Wallet, o.Operator, o.Currency = r.id(), r.name(list), r.name(list)

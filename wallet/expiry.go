@@ -1,7 +1,5 @@
 package wallet
 
-import "fmt"
-
 // expireKeys expires up to expiredAtOnce old idempotency keys for each key that the
 // last operation added. An expired key loses its record but keeps its digest, in
 // memory and later in a key file, so that its request is never executed again.
@@ -9,9 +7,11 @@ import "fmt"
 // It runs between operations, never during one. A record that an operation has looked
 // up therefore stays valid until the operation has been added to the hash chain
 // (PROTOCOL 30).
+//
+// Since version 11, a key keeps its record, and cashOf judges it by its time.
 func (s *Shard) expireKeys() {
 	for range s.keysAdded * expiredAtOnce {
-		if !s.expireOldest() {
+		if s.version >= versionKeyRecords || !s.expireOldest() {
 			break
 		}
 	}
@@ -33,11 +33,7 @@ func (s *Shard) expireOldest() bool {
 		return true
 	}
 	if s.cashSinceMS == 0 {
-		var oldest cashRecord
-		if err := oldest.unpack(s.cashKeys.value(s.cashKeys.live)); err != nil {
-			panic(fmt.Sprintf("oldest cash key: %v", err))
-		}
-		s.cashSinceMS = oldest.timeMS
+		s.cashSinceMS = mustUnpackCash(s.cashKeys.value(s.cashKeys.live)).timeMS
 	}
 	if s.age(s.cashSinceMS) <= cashRetentionMS {
 		return false

@@ -24,7 +24,10 @@ func TestReverse_OfAnExpiringKey(t *testing.T) {
 				for n := range payments {
 					w.must(deposit(id, strconv.Itoa(n), 100))
 				}
-				w.pass(125 * dayMS)
+				if w.pass(125 * dayMS); version >= 11 { // only its time decides whether a key has expired
+					w.refused(wallet.NotApplied, wallet.CodeKeyExpired, reverse(id, "back", strconv.Itoa(original)))
+					return
+				}
 				if res := w.one(reverse(id, "back", strconv.Itoa(original))); res.BalanceMinor != 900 {
 					t.Errorf("the balance is %d, want 900", res.BalanceMinor)
 				}

@@ -39,6 +39,9 @@ type Frozen struct {
 	inRound   tree
 	operators map[string]*Operator
 	jackpots  JackpotReport
+	// keyFiles and keyOrigins are set since ledger version 11.
+	keyFiles   []KeyFile
+	keyOrigins []keyOrigin
 
 	released bool
 }
@@ -68,6 +71,9 @@ func (s *Shard) image() *Frozen {
 	}
 	f.start, f.undone, f.unlinked = s.snapshotStart(), s.undone, s.unlinked
 	f.names, f.wallets, f.persons, f.cashKeys = s.names.list, s.wallets, s.persons, s.cashKeys.frozen()
+	if s.version >= versionKeyRecords {
+		f.keyFiles, f.keyOrigins = s.keyFiles, s.keyOrigins
+	}
 	return f
 }
 

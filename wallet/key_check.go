@@ -6,12 +6,17 @@ import (
 )
 
 // KeyCheck is what a proposer has found out about an operation's idempotency keys. Apply cannot
-// read the key files, so once a shard has any, every key that is neither in memory nor in
-// Unused counts as expired (PROTOCOL 53).
+// read the key files, so once a shard has any, every key that is neither in memory nor listed
+// here counts as expired (PROTOCOL 53).
 type KeyCheck struct {
 	// Unused lists keys that are not among the first Among keys that the shard ever stored.
 	Unused []ID
 	Among  uint64
+	// Found lists the keys that have records. That includes those in memory, because they may
+	// leave it before the operation is applied. It is valid if HasRecords is true, which
+	// requires version 11.
+	Found      []KeyRecord
+	HasRecords bool
 }
 
 // A keyedOp looks up idempotency keys that expire. keys returns all that it may look up.
@@ -19,15 +24,43 @@ type keyedOp interface {
 	keys() []ID
 }
 
-// CheckKeys starts the check of an operation. It lists the keys that are not in memory, and the
-// caller must remove those that are in the present [Shard.KeyFiles].
+// CheckKeys starts the check of an operation. It lists the keys that are not in memory as unused.
+// The caller must call [KeyCheck.Use] for those that are in the present [Shard.KeyFiles].
 func (s *Shard) CheckKeys(op Op) *KeyCheck {
-	inMemory, inFiles := s.CountKeys()
-	check := &KeyCheck{Among: inMemory + inFiles}
 	if o, ok := op.(keyedOp); ok {
-		check.Unused = slices.DeleteFunc(o.keys(), s.inMemory)
+		return s.checkKeys(o.keys())
 	}
+	return s.checkKeys(nil)
+}
+
+// CheckTransaction is like CheckKeys, for [Shard.FindTransaction].
+func (s *Shard) CheckTransaction(operator string, wallet ID, id string) *KeyCheck {
+	return s.checkKeys(transactionKeys(operator, wallet, id))
+}
+
+func (s *Shard) checkKeys(keys []ID) *KeyCheck {
+	inMemory, inFiles := s.CountKeys()
+	check := &KeyCheck{Among: inMemory + inFiles, HasRecords: s.version >= versionKeyRecords}
+	check.Unused = slices.DeleteFunc(keys, func(key ID) bool {
+		number, found := s.cashKeys.find(&key)
+		if found {
+			check.addRecord(KeyRecord{key, s.cashKeys.value(number)})
+		}
+		return found
+	})
 	return check
+}
+
+// Use records that a key file has one of the keys that were listed as unused.
+func (c *KeyCheck) Use(found KeyRecord) {
+	c.Unused = slices.DeleteFunc(c.Unused, func(key ID) bool { return key == found.Key })
+	c.addRecord(found)
+}
+
+func (c *KeyCheck) addRecord(found KeyRecord) {
+	if c.HasRecords && len(found.Record) > 0 {
+		c.Found = append(c.Found, KeyRecord{found.Key, slices.Clone(found.Record)})
+	}
 }
 
 func (s *Shard) inMemory(key ID) bool {
@@ -35,10 +68,17 @@ func (s *Shard) inMemory(key ID) bool {
 	return ok
 }
 
-// Covers reports whether a check accounts for all key files. A nil check covers none. The keys
-// that were stored after a check stay in memory for months, so it outlasts its request.
+// Covers reports whether a check accounts for all key files. It no longer does once a key that was
+// stored after it has left memory. A nil check covers none.
 func (s *Shard) Covers(check *KeyCheck) bool {
-	return s.offloadedKeys == 0 || check != nil && check.Among >= s.offloadedKeys
+	switch {
+	case s.offloadedKeys == 0:
+		return true
+	case check == nil, check.Among < s.offloadedKeys && !mutantStaleKeyCheck:
+		return false
+	}
+	filesHaveRecords := s.keyOrigins[len(s.keyOrigins)-1].firstSeq != 0
+	return check.HasRecords || !filesHaveRecords
 }
 
 // WithCheck returns a view of the shard whose look-ups of keys use check. It is only for reading,
@@ -70,7 +110,19 @@ func (s *Shard) WithNewKeys(op Op) Op {
 	return &CheckedOp{Op: op, Check: *s.CheckKeys(op)}
 }
 
-// mayBeOffloaded reports whether a key that is not in memory must be treated as expired.
+// offloadedRecord returns the record of a key that is not in memory, or nil if the check has none.
+func (s *Shard) offloadedRecord(key ID) []byte {
+	if s.offloadedKeys != 0 && s.Covers(s.keyCheck) {
+		for _, found := range s.keyCheck.Found {
+			if found.Key == key {
+				return found.Record
+			}
+		}
+	}
+	return nil
+}
+
+// mayBeOffloaded reports whether a key that is not in memory must be treated as used.
 func (s *Shard) mayBeOffloaded(key ID) bool {
 	return s.offloadedKeys != 0 && (!s.Covers(s.keyCheck) || !slices.Contains(s.keyCheck.Unused, key))
 }
@@ -89,11 +141,26 @@ func (o *CheckedOp) meta() Meta { return Meta{} }
 
 func (o *CheckedOp) checkOrigin() error { return nil }
 
+func (o *CheckedOp) fieldsVersion() uint8 {
+	if o.Check.HasRecords {
+		return versionKeyRecords
+	}
+	return 0
+}
+
 func (o *CheckedOp) encode(w *writer) {
 	w.uint(o.Check.Among)
 	w.uint(uint64(len(o.Check.Unused)))
 	for _, key := range o.Check.Unused {
 		w.id(key)
+	}
+	if o.Check.HasRecords {
+		w.byte(tagKeyRecords)
+		w.uint(uint64(len(o.Check.Found)))
+		for _, found := range o.Check.Found {
+			w.id(found.Key)
+			w.bytes(found.Record)
+		}
 	}
 	if o.Op != nil {
 		w.b = append(w.b, EncodeOp(o.Op)...)
@@ -105,11 +172,16 @@ func (o *CheckedOp) decode(r *reader) {
 	for range r.items() {
 		o.Check.Unused = append(o.Check.Unused, r.id())
 	}
+	if o.Check.HasRecords = r.tagged(tagKeyRecords); o.Check.HasRecords {
+		for range r.items() {
+			o.Check.Found = append(o.Check.Found, KeyRecord{r.id(), r.bytes()})
+		}
+	}
 	if kind := Kind(r.byte()); kind.known() {
 		o.Op = kinds[kind].goType.new()
 	}
 	if !o.isValid() {
-		r.fail(errors.New("the checked operation has no keys"))
+		r.fail(errors.New("the checked operation has no keys, or an invalid record"))
 		return
 	}
 	o.Op.decode(r)
@@ -117,7 +189,8 @@ func (o *CheckedOp) decode(r *reader) {
 
 func (o *CheckedOp) isValid() bool {
 	_, keyed := o.Op.(keyedOp)
-	return keyed && ownOp(o.Op)
+	invalid := func(found KeyRecord) bool { return new(cashRecord).unpack(found.Record) != nil }
+	return keyed && ownOp(o.Op) && !slices.ContainsFunc(o.Check.Found, invalid)
 }
 
 func (o *CheckedOp) apply(s *Shard) (*Result, error) {
@@ -131,10 +204,15 @@ func paymentKeys(operator string, wallet ID, id, original string) []ID {
 	old := operatorKey(operator, id)
 	keys := []ID{old, walletKey(old, wallet)}
 	if original != "" {
-		old = operatorKey(operator, original)
-		keys = append(keys, old, walletKey(old, wallet), purposeKey(wallet, original, purposeChargedBack).packed)
+		keys = append(append(keys, transactionKeys(operator, wallet, original)...), purposeKey(wallet, original, purposeChargedBack).packed)
 	}
 	return keys
+}
+
+// transactionKeys returns the keys of a transaction id and of its reversal.
+func transactionKeys(operator string, wallet ID, id string) []ID {
+	keys := paymentKeys(operator, wallet, id, "")
+	return append(keys, reversalKey(cashKey{packed: keys[0]}).packed, reversalKey(cashKey{packed: keys[1]}).packed)
 }
 
 func (o *Cash) keys() []ID { return paymentKeys(o.Operator, o.Wallet, o.TransactionID, "") }

@@ -123,14 +123,25 @@ func (l *keyLog) expire() {
 	}
 }
 
-// drop forgets the count oldest keys, which must have expired.
+// drop forgets the count oldest keys.
 func (l *keyLog) drop(count uint64) {
+	// An index never shrinks, so a new one replaces it when that costs about as much.
+	reindex := l.count-l.first <= 3*count
 	for range count {
-		key := l.key(l.first)
-		l.index.remove(key, l.index.hash(key), l.first)
+		if key := l.key(l.first); !reindex {
+			l.index.remove(key, l.index.hash(key), l.first)
+		}
 		if l.first++; l.first%chunkKeys == 0 {
 			l.chunks[0] = keyChunk{}
 			l.chunks = l.chunks[1:]
+		}
+	}
+	l.live = max(l.live, l.first)
+	if reindex {
+		l.index = newKeyIndex()
+		for number := l.first; number < l.count; number++ {
+			key := l.key(number)
+			l.index.add(*key, l.index.hash(key), number)
 		}
 	}
 }

@@ -25,6 +25,7 @@ import (
 //   - Version 9 adds cap rule 2 with ReadPots, and the display names of tiers.
 //   - Version 10 adds cap rule 3. A step of the clocks no longer stalls shard time or shortens a wait.
 //   - Version 11 lets no timestamp from another shard or a restored cluster end a limit early.
+//     OffloadKeys moves keys of any age to files, with their records.
 const Version uint8 = 11
 
 // versionReleases is the first ledger version with the Release operation and with

@@ -18,6 +18,8 @@ const (
 	mutantStaleEvaluation     = false
 	mutantLeaderRoundID       = false
 	mutantPlayAfterCancel     = false
+	mutantStaleKeyCheck       = false
+	mutantForgottenReversal   = false
 )
 
 // mutantNow and mutantRoll are placeholders for the clock and the randomness that some

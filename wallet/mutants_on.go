@@ -16,6 +16,8 @@ var (
 	mutantStaleEvaluation     bool
 	mutantLeaderRoundID       bool
 	mutantPlayAfterCancel     bool
+	mutantStaleKeyCheck       bool
+	mutantForgottenReversal   bool
 
 	mutantNow  func() int64
 	mutantRoll func(n int64) int64
@@ -38,6 +40,8 @@ func Mutants(nowMS func() int64, roll func(n int64) int64) map[string]*bool {
 		"stale-evaluation":        &mutantStaleEvaluation,
 		"leader-round-id":         &mutantLeaderRoundID,
 		"play-after-cancellation": &mutantPlayAfterCancel,
+		"stale-key-check":         &mutantStaleKeyCheck,
+		"forgotten-reversal":      &mutantForgottenReversal,
 	}
 }
 

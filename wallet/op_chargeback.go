@@ -78,7 +78,7 @@ func (o *Chargeback) checkOriginal(s *Shard, a *account) error {
 		return nil
 	case !found || original.kind != KindDeposit || !s.cashFrom(&original, a):
 		return refuse(CodeUnknownDeposit, "the wallet has no deposit %q", o.Original)
-	case original.reversed:
+	case s.isReversed(key, &original):
 		return refuse(CodeAlreadyReversed, "deposit %q has already been reversed", o.Original)
 	}
 	return nil

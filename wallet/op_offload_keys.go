@@ -2,54 +2,12 @@ package wallet
 
 import (
 	"crypto/sha256"
-	"fmt"
 	"slices"
 )
 
-// versionKeyFiles is the first version in which expired idempotency keys can leave the state.
-const versionKeyFiles = 7
-
-// MaxKeyFileKeys is the largest number of keys in a key file.
-const MaxKeyFileKeys = 1 << 16
-
-// keyFileMagic begins a key file. The keys follow in ascending order.
-const keyFileMagic = "ERKEYS\x00\x01"
-
-// KeyFile names an immutable file of expired idempotency keys.
-type KeyFile struct {
-	Keys uint32
-	// Digest is the SHA-256 of the file.
-	Digest Hash
-}
-
-// EncodeKeyFile sorts keys, and returns their file and its content.
-func EncodeKeyFile(keys []ID) (KeyFile, []byte) {
-	slices.SortFunc(keys, func(a, b ID) int { return a.compare(&b) })
-	content := append(make([]byte, 0, len(keyFileMagic)+len(keys)*len(ID{})), keyFileMagic...)
-	for i := range keys {
-		content = append(content, keys[i][:]...)
-	}
-	return KeyFile{Keys: uint32(len(keys)), Digest: sha256.Sum256(content)}, content
-}
-
-// Decode returns the file's keys in ascending order, or an error if content is not that file.
-func (f KeyFile) Decode(content []byte) ([]ID, error) {
-	if len(content) != len(keyFileMagic)+int(f.Keys)*len(ID{}) || sha256.Sum256(content) != f.Digest {
-		return nil, fmt.Errorf("key file %s does not match its digest", f.Digest)
-	}
-	keys := make([]ID, 0, f.Keys)
-	for key := range slices.Chunk(content[len(keyFileMagic):], len(ID{})) {
-		keys = append(keys, ID(key))
-	}
-	return keys, nil
-}
-
-func (f *KeyFile) encode(w *writer) { w.uint(uint64(f.Keys)); w.hash(f.Digest) }
-
-func (f *KeyFile) decode(r *reader) { f.Keys, f.Digest = r.uint32(), r.hash() }
-
-// OffloadKeys drops the oldest expired idempotency keys from the state, which then only names
-// their file. The proposer must first store the file on a quorum (PROTOCOL 53). It requires version 7.
+// OffloadKeys drops the oldest idempotency keys from the state, which then only names their file.
+// The proposer must first store the file on a quorum (PROTOCOL 53). It requires version 7, and
+// until version 11 the keys must have expired.
 type OffloadKeys struct {
 	Meta
 	File KeyFile
@@ -63,21 +21,62 @@ func (o *OffloadKeys) encode(w *writer) { o.Meta.encode(w); o.File.encode(w) }
 func (o *OffloadKeys) decode(r *reader) { o.Meta.decode(r); o.File.decode(r) }
 
 func (o *OffloadKeys) apply(s *Shard) (*Result, error) {
-	keys := s.OldestExpiredKeys(o.File.Keys)
-	if own, _ := EncodeKeyFile(keys); keys == nil || own != o.File {
-		return nil, refuse(CodeInvalid, "the file does not hold the %d oldest expired keys", o.File.Keys)
+	if content := s.NextKeyFile(o.File.Keys); content == nil || sha256.Sum256(content) != o.File.Digest {
+		return nil, refuse(CodeInvalid, "the file does not hold the %d oldest keys", o.File.Keys)
 	}
+	origin := s.cashKeys.originOfOldest(uint64(o.File.Keys))
 	s.cashKeys.drop(uint64(o.File.Keys))
-	s.addKeyFile(o.File)
+	s.addKeyFile(o.File, origin)
 	return &Result{}, nil
 }
 
-func (s *Shard) addKeyFile(f KeyFile) {
-	s.keyFiles, s.offloadedKeys = append(s.keyFiles, f), s.offloadedKeys+uint64(f.Keys)
+func (s *Shard) addKeyFile(f KeyFile, origin keyOrigin) {
+	s.keyFiles, s.keyOrigins = append(s.keyFiles, f), append(s.keyOrigins, origin)
+	s.offloadedKeys += uint64(f.Keys)
 }
 
-// OldestExpiredKeys returns the keys for the next key file, or nil if fewer than count expired
-// keys are in memory or the active version has no key files.
+// KeysToOffload returns how many keys should go into the next key file, or 0 if it is too early.
+// Half a file of keys stays in memory, so that a [KeyCheck] outlasts its request.
+func (s *Shard) KeysToOffload(fileKeys uint32) uint32 {
+	l, full := &s.cashKeys, uint64(fileKeys)
+	expired := l.live - l.first
+	switch {
+	case s.version >= versionKeyFiles && expired >= full:
+		return fileKeys
+	case s.version < versionKeyRecords || l.count-l.first < full+full/2:
+		return 0
+	case expired > 0:
+		return uint32(expired)
+	}
+	return fileKeys
+}
+
+// NextKeyFile returns the content of a file with the oldest keys in memory, or nil if that many
+// cannot leave it. No operation but OffloadKeys changes the result. Keys that have lost their
+// records get files of their own.
+func (s *Shard) NextKeyFile(count uint32) []byte {
+	l := &s.cashKeys
+	if keys := s.OldestExpiredKeys(count); keys != nil {
+		return encodeExpiredKeys(keys)
+	}
+	if s.version < versionKeyRecords || l.live > l.first || count == 0 || count > MaxKeyFileKeys || uint64(count) > l.count-l.first {
+		return nil
+	}
+	content := append(make([]byte, 0, len(recordFileMagic)+int(count)*(len(ID{})+1+valueBytes)), recordFileMagic...)
+	for number := l.first; number < l.first+uint64(count); number++ {
+		key, record := l.key(number), l.value(number)
+		content = appendKeyRecord(content, key, record)
+		// Since version 5, a key of its own shows the reversal, so the file need not change with it.
+		if record[0]&cashReversed != 0 && s.inMemory(reversalKey(cashKey{packed: *key}).packed) {
+			content[len(content)-len(record)] &^= cashReversed
+		}
+	}
+	return content
+}
+
+// OldestExpiredKeys returns the oldest keys that have lost their records, or nil if fewer than
+// count are in memory or the active version has no key files. From version 11 on, no key loses
+// its record.
 func (s *Shard) OldestExpiredKeys(count uint32) (keys []ID) {
 	l := &s.cashKeys
 	if s.version < versionKeyFiles || count == 0 || count > MaxKeyFileKeys || uint64(count) > l.live-l.first {

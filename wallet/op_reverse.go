@@ -84,7 +84,7 @@ func (o *Reverse) apply(s *Shard) (*Result, error) {
 		return res, nil
 	}
 	switch {
-	case original.tombstone, original.reversed:
+	case original.tombstone, s.isReversed(originalKey, &original):
 		return nil, refuse(CodeAlreadyReversed, "transaction %q is reversed already", o.Original)
 	case original.kind == KindReverse:
 		return nil, refuse(CodeReversalOfReversal, "transaction %q is itself a reversal", o.Original)

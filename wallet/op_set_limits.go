@@ -83,14 +83,18 @@ func (o *SetLimits) decode(r *reader) {
 
 func (o *SetLimits) key() cashKey { return scopedKey(o.Wallet[:], o.Key, "limits") }
 
+func (o *SetLimits) digest() Hash {
+	w := &writer{b: []byte{domainRequest, byte(KindSetLimits)}}
+	o.encodeRequest(w)
+	return sha256.Sum256(w.b)
+}
+
 func (o *SetLimits) apply(s *Shard) (*Result, error) {
 	a := s.account(o.Wallet)
 	if a == nil {
 		return nil, refuse(CodeUnknownWallet, "no wallet %s", o.Wallet)
 	}
-	w := &writer{b: []byte{domainRequest, byte(KindSetLimits)}}
-	o.encodeRequest(w)
-	key, request := o.key(), Hash(sha256.Sum256(w.b))
+	key, request := o.key(), o.digest()
 	if res, err := s.decidedKey(key, o.Key, request); res != nil || err != nil {
 		return res, err
 	}

@@ -20,12 +20,14 @@ func (o *SignOut) decode(r *reader) { o.Meta.decode(r); o.Wallet, o.Key = r.id()
 
 func (o *SignOut) key() cashKey { return scopedKey(o.Wallet[:], o.Key, "sign out") }
 
+func (*SignOut) digest() Hash { return sha256.Sum256([]byte{domainRequest, byte(KindSignOut)}) }
+
 func (o *SignOut) apply(s *Shard) (*Result, error) {
 	a := s.account(o.Wallet)
 	if a == nil {
 		return nil, refuse(CodeUnknownWallet, "no wallet %s", o.Wallet)
 	}
-	key, request := o.key(), Hash(sha256.Sum256([]byte{domainRequest, byte(KindSignOut)}))
+	key, request := o.key(), o.digest()
 	if res, err := s.decidedKey(key, o.Key, request); res != nil || err != nil {
 		return res, err
 	}

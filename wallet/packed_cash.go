@@ -14,9 +14,10 @@ type packedState struct {
 	wallets     tree
 	persons     tree
 	cashKeys    keyLog
-	// keyFiles hold the offloadedKeys keys that have left cashKeys. keyCheck says which of the
-	// current operation's keys are not among them.
+	// keyFiles hold the offloadedKeys keys that have left cashKeys, and keyOrigins has an element
+	// for each of them. keyCheck says what they hold about the current operation's keys.
 	keyFiles      []KeyFile
+	keyOrigins    []keyOrigin
 	offloadedKeys uint64
 	keyCheck      *KeyCheck
 	// unlinked is the set of wallets whose directory entries were erased.
@@ -149,19 +150,28 @@ func (s *Shard) cashOf(key cashKey) (rec cashRecord, found, expired bool) {
 		_, expired = s.expired[keyDigest(key)]
 		return rec, false, expired
 	}
-	number, ok := s.cashKeys.find(&key.packed)
-	if !ok {
-		return rec, false, s.mayBeOffloaded(key.packed)
+	var packed []byte
+	number, inMemory := s.cashKeys.find(&key.packed)
+	if inMemory {
+		packed = s.cashKeys.value(number)
+	} else {
+		packed = s.offloadedRecord(key.packed)
 	}
-	b := s.cashKeys.value(number)
-	if b == nil {
-		return rec, false, true
+	if packed == nil {
+		return rec, false, inMemory || s.mayBeOffloaded(key.packed)
 	}
-	rec.number = number
-	if err := rec.unpack(b); err != nil {
-		panic(fmt.Sprintf("cash key %s: %v", key.packed, err))
+	rec = mustUnpackCash(packed)
+	if s.version >= versionKeyRecords && s.age(rec.timeMS) > cashRetentionMS {
+		return cashRecord{}, false, true
 	}
+	rec.number, rec.offloaded = number, !inMemory
 	return rec, true, false
+}
+
+// isReversed reports whether a transaction has been reversed. A record in a key file cannot be
+// marked, so there the key of the reversal decides.
+func (s *Shard) isReversed(key cashKey, rec *cashRecord) bool {
+	return rec.reversed || rec.offloaded && !mutantForgottenReversal && s.keyUsed(reversalKey(key))
 }
 
 // cashFrom reports whether a transaction belongs to the wallet. Since version 3 the
@@ -186,7 +196,9 @@ func (s *Shard) markReversed(key cashKey, rec *cashRecord) {
 		s.cash[key].reversed = true
 		return
 	}
-	s.cashKeys.mark(rec.number, cashReversed)
+	if !rec.offloaded {
+		s.cashKeys.mark(rec.number, cashReversed)
+	}
 }
 
 // saveCashResult stores the complete result of a cash operation for retries, in ledger
@@ -200,21 +212,32 @@ func (s *Shard) saveCashResult(operator, id string, res *Result) {
 
 // packCash encodes a record. The returned slice is valid until s.pack is used again.
 func (s *Shard) packCash(rec *cashRecord) []byte {
-	w := &s.pack
-	w.b = w.b[:0]
-	flags := byte(rec.kind)
-	if rec.tombstone {
+	s.pack.b = s.pack.b[:0]
+	rec.pack(&s.pack)
+	return s.pack.b
+}
+
+func (c *cashRecord) pack(w *writer) {
+	flags := byte(c.kind)
+	if c.tombstone {
 		flags |= cashTombstone
 	}
-	if rec.reversed {
+	if c.reversed {
 		flags |= cashReversed
 	}
 	w.byte(flags)
-	w.b = append(w.b, rec.request[:16]...)
-	w.int(rec.amount)
-	w.int(rec.timeMS)
-	w.uint(rec.saved.seq)
-	return w.b
+	w.b = append(w.b, c.request[:16]...)
+	w.int(c.amount)
+	w.int(c.timeMS)
+	w.uint(c.saved.seq)
+}
+
+// mustUnpackCash decodes a record that has been validated, or that this process has packed.
+func mustUnpackCash(b []byte) (rec cashRecord) {
+	if err := rec.unpack(b); err != nil {
+		panic(fmt.Sprintf("the record of an idempotency key: %v", err))
+	}
+	return rec
 }
 
 func (c *cashRecord) unpack(b []byte) error {

@@ -30,7 +30,7 @@ func (s *Shard) encodeHead(w *writer) {
 		w.byte(tagEpochs)
 		s.epochs.encode(w)
 	}
-	if len(s.keyFiles) != 0 {
+	if len(s.keyFiles) != 0 && s.version < versionKeyRecords {
 		w.byte(tagKeyFiles)
 		w.uint(uint64(len(s.keyFiles)))
 		for i := range s.keyFiles {
@@ -63,12 +63,12 @@ func (s *Shard) decodeHead(r *reader) {
 		s.epochs = r.pastEpochs()
 		r.set(len(s.epochs) != 0 && s.epochs.valid(s.epoch))
 	}
-	if s.version >= versionKeyFiles && r.tagged(tagKeyFiles) {
+	if s.version >= versionKeyFiles && s.version < versionKeyRecords && r.tagged(tagKeyFiles) {
 		for range r.items() {
 			var f KeyFile
 			f.decode(r)
 			r.set(f.Keys != 0 && f.Keys <= MaxKeyFileKeys)
-			s.addKeyFile(f)
+			s.addKeyFile(f, keyOrigin{})
 		}
 		r.set(len(s.keyFiles) != 0)
 	}

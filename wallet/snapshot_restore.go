@@ -115,7 +115,8 @@ func (d *streamReader) next(number int) (end bool, err error) {
 		d.key = key
 	case kind == sectionNames && before != kind:
 		d.names(r)
-	case kind == sectionNames || kind > sectionUnlinked, kind >= sectionUndone && d.format < versionReconcile:
+	case kind == sectionNames || kind > sectionKeyFiles, kind >= sectionUndone && d.format < versionReconcile,
+		kind == sectionKeyFiles && d.s.version < versionKeyRecords:
 		return false, fmt.Errorf("unknown section: %w", ErrUnsupported)
 	case kind > sectionPersons && (kind > sectionCashQueue) != (d.format >= versionBrief):
 		return false, fmt.Errorf("section of another format: %w", ErrDamaged)
@@ -203,12 +204,14 @@ func (d *streamReader) take(kind byte, id ID, value []byte) error {
 		d.wallet = account{id: id}
 		return errors.Join(d.sorted(&d.s.wallets, id, value), d.s.restoreWallet(&d.wallet, value))
 	case sectionPersons:
-		return errors.Join(d.sorted(&d.s.persons, id, value), new(Claim).unpack(id, value, d.s.names.list))
+		return errors.Join(d.sorted(&d.s.persons, id, value), checkClaim(id, value, d.s.names.list))
 	case sectionUndone:
 		_, err := unpackUndone(value)
 		return errors.Join(d.sorted(&d.s.undone, id, value), err)
 	case sectionUnlinked:
 		return d.sorted(&d.s.unlinked, id, value)
+	case sectionKeyFiles:
+		return d.keyFile(id, &reader{b: value})
 	case sectionCashKeys:
 		if len(value) != 1 || value[0] != cashExpired {
 			d.waiting.generations = &d.s.generations
@@ -233,6 +236,23 @@ func (d *streamReader) take(kind byte, id ID, value []byte) error {
 		d.s.cashKeys.expire()
 	}
 	return nil
+}
+
+// keyFile restores an item of [blockWriter.keyFiles].
+func (d *streamReader) keyFile(firstHalf ID, r *reader) error {
+	var f KeyFile
+	copy(f.Digest[:], firstHalf[:])
+	copy(f.Digest[len(ID{}):], r.take(uint64(len(ID{}))))
+	f.Keys = r.uint32()
+	r.set(f.Keys != 0 && f.Keys <= MaxKeyFileKeys)
+	origin := keyOrigin{firstSeq: r.uint()}
+	origin.blockKeys = append(origin.blockKeys, r.b...)
+	for r.more() {
+		r.uint()
+		r.id()
+	}
+	d.s.addKeyFile(f, origin)
+	return r.done()
 }
 
 // sorted inserts a key into t. Keys must arrive in ascending order.

@@ -31,6 +31,9 @@ const (
 	// sectionUndone and sectionUnlinked were added in format 7.
 	sectionUndone   = 19
 	sectionUnlinked = 20
+	// sectionKeyFiles replaces the list in the head since ledger version 11, because the size of
+	// one section is limited.
+	sectionKeyFiles = 21
 )
 
 // snapshotStart encodes the header and the small sections, which are not streamed.
@@ -114,6 +117,24 @@ func (b *blockWriter) keys(l *keyLog) error {
 	return b.flush()
 }
 
+// keyFiles writes the key files, oldest first. The first half of a digest is the item's key.
+func (b *blockWriter) keyFiles(files []KeyFile, origins []keyOrigin) error {
+	b.kind = sectionKeyFiles
+	value := &writer{}
+	for i, f := range files {
+		value.b = append(value.b[:0], f.Digest[len(ID{}):]...)
+		value.uint(uint64(f.Keys))
+		value.uint(origins[i].firstSeq)
+		value.b = append(value.b, origins[i].blockKeys...)
+		b.body.id(ID(f.Digest[:]))
+		b.body.bytes(value.b)
+		if err := b.full(); err != nil {
+			return err
+		}
+	}
+	return b.flush()
+}
+
 // sortedKeys writes the transaction keys in format 3.
 func (b *blockWriter) sortedKeys(l *keyLog) error {
 	b.kind = sectionCashKeys
@@ -153,7 +174,7 @@ func (f *Frozen) write(b *blockWriter) error {
 		keys = b.sortedKeys
 	}
 	err := errors.Join(b.tree(sectionWallets, &f.wallets), b.tree(sectionPersons, &f.persons), keys(&f.cashKeys),
-		b.tree(sectionUndone, &f.undone), b.tree(sectionUnlinked, &f.unlinked))
+		b.tree(sectionUndone, &f.undone), b.tree(sectionUnlinked, &f.unlinked), b.keyFiles(f.keyFiles, f.keyOrigins))
 	if err != nil {
 		return err
 	}

@@ -289,6 +289,8 @@ type cashRecord struct {
 	saved     savedResult
 	// number is the record's position in the keyLog, since version 3.
 	number uint64
+	// offloaded is true if the record comes from a key file instead.
+	offloaded bool
 }
 
 // New returns an empty shard. Its first operation must be a Genesis.

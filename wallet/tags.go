@@ -46,6 +46,9 @@ const (
 	tagPoolOptions     = 0x7f
 )
 
+// tagKeyRecords starts the records of a CheckedOp. They precede its operation, whose kind is never 0.
+const tagKeyRecords = 0
+
 // tagReplaced starts a release's replaced builds. They precede its stake limits, whose count is never 0.
 const tagReplaced = 0
 

@@ -19,8 +19,8 @@ const (
 	// Cancelled means that the transaction was reversed before it arrived, and will be
 	// refused if it does.
 	Cancelled
-	// Expired means that the transaction was applied or cancelled so long ago that its
-	// record has been dropped.
+	// Expired means that the transaction was applied or cancelled more than
+	// TransactionsKeptMS ago.
 	Expired
 )
 
@@ -38,7 +38,8 @@ type Transaction struct {
 	Undone bool
 }
 
-// FindTransaction looks up a transaction id in one of the operator's wallets.
+// FindTransaction looks up a transaction id in one of the operator's wallets. A shard with key
+// files needs the check of [Shard.CheckTransaction].
 func (s *Shard) FindTransaction(operator string, wallet ID, id string) Transaction {
 	key := s.cashKey(operator, wallet, id)
 	rec, found, old := s.cashOf(key)
@@ -52,7 +53,7 @@ func (s *Shard) FindTransaction(operator string, wallet ID, id string) Transacti
 	switch {
 	case rec.tombstone:
 		t.Fate = Cancelled
-	case rec.reversed:
+	case s.isReversed(key, &rec):
 		t.Fate = Reversed
 	default:
 		return t

@@ -33,6 +33,16 @@ func TestNamed(t *testing.T) {
 	}
 }
 
+// No simulation delays a proposal for as long as the model of the key files does.
+func TestLong_KeyFileModelFindsMutants(t *testing.T) {
+	tier.Long(t)
+	inputs.Packages(t, "-tags=mutants", "../../wallet")
+	out, err := exec.CommandContext(t.Context(), "go", "test", "-tags=mutants", "-v", "-run=ModelFindsMutants", "../../wallet").CombinedOutput()
+	if err != nil || !strings.Contains(string(out), "--- PASS") {
+		t.Errorf("%v\n%s", err, out)
+	}
+}
+
 // TestLong_Hunt hunts two mutants and
 // one that was tamed: what nobody finds must be told.
 func TestLong_Hunt(t *testing.T) {

@@ -408,7 +408,7 @@ groups:
         for: 5m
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.node }} cannot read all expired idempotency keys of shard {{ $labels.shard }}."
+          summary: "{{ $labels.node }} cannot read all idempotency keys of shard {{ $labels.shard }}."
           action: "While this node leads the shard, new payments and player blocks may be refused. Check its free disk space, and its log for the missing file."
 
       - alert: EdgereelHistoryFetchStalled

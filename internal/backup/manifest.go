@@ -102,7 +102,7 @@ func BlobManifest(digest [32]byte) Manifest {
 	return Manifest{Kind: KindBlob, Digest: hex.EncodeToString(digest[:])}
 }
 
-// KeyFileManifest returns the manifest under which a file of expired idempotency keys is stored.
+// KeyFileManifest returns the manifest under which a file of idempotency keys is stored.
 // A shard's files are numbered from 0.
 func KeyFileManifest(shard uint32, number int, digest [32]byte) Manifest {
 	return Manifest{Kind: KindKeyFile, Group: shard, First: uint64(number), Digest: hex.EncodeToString(digest[:])}

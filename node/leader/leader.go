@@ -98,7 +98,9 @@ type Config struct {
 	// ModuleWait is how long a module or key may be missing before GiveAway is first
 	// called. Further calls back off. The default is 5 s.
 	ModuleWait time.Duration
-	// KeyFiles is needed once the shard has offloaded expired idempotency keys.
+	// FindKeys completes a check with what the key files hold. It is needed once the shard has any.
+	FindKeys func(files []wallet.KeyFile, check *wallet.KeyCheck) error
+	// KeyFiles is used if FindKeys is nil. Every key in a file then counts as expired.
 	KeyFiles KeyFiles
 	// Freeze returns an immutable view of all wallets. If nil, ListOpenRounds is not
 	// supported.

@@ -33,7 +33,9 @@ func (s *Service) describeTransaction(ctx context.Context, call *Call, req *edge
 		return s.describeCasinoTransaction(ctx, call, v.Wallet, id, req.GetCursor())
 	}
 	var t wallet.Transaction
-	check := s.checkKeys(&wallet.Deposit{Cash: wallet.Cash{Operator: v.Operator, Wallet: v.Wallet, TransactionID: req.GetTransactionId()}})
+	check := s.checkKeys(func(sh *wallet.Shard) *wallet.KeyCheck {
+		return sh.CheckTransaction(v.Operator, v.Wallet, req.GetTransactionId())
+	})
 	s.cfg.Group.View(func(sh *wallet.Shard) {
 		if t = sh.WithCheck(check).FindTransaction(v.Operator, v.Wallet, req.GetTransactionId()); t.Fate == wallet.Expired && !sh.Covers(check) {
 			err = uncheckedKeys()
@@ -76,11 +78,11 @@ func (s *Service) describeTransaction(ctx context.Context, call *Call, req *edge
 }
 
 // mostSearched limits how many journal records are searched for a transaction ID that
-// is too old to be in memory, or that a casino was sent.
+// has expired, or that a casino was sent.
 const mostSearched = 2000
 
-// searchTransaction searches the journal for a transaction whose ID is too old to be
-// in memory. It skips the wallet's operations that are newer than
+// searchTransaction searches the journal for a transaction whose ID has
+// expired. It skips the wallet's operations that are newer than
 // wallet.TransactionsKeptMS, and then reads backwards through at most mostSearched
 // older ones. It returns the transaction's sequence number, or 0 if there is no match.
 func (t *trail) searchTransaction(lastSeq uint64, nowMS int64, id string) (uint64, error) {

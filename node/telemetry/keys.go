@@ -8,7 +8,7 @@ type keyMetrics struct{ count, failing *prometheus.GaugeVec }
 // create initializes the metrics and returns them for registration.
 func (k *keyMetrics) create() []prometheus.Collector {
 	k.count = gauge("idempotency_keys", "Transaction ids and other idempotency keys that the replica keeps. The place is `memory` or `files`.", "shard", "place")
-	k.failing = gauge("key_files_failing", "1 if the replica lacks a file of expired idempotency keys, or cannot index it.", "shard")
+	k.failing = gauge("key_files_failing", "1 if the replica lacks a file of idempotency keys, or cannot index it.", "shard")
 	return []prometheus.Collector{k.count, k.failing}
 }
 

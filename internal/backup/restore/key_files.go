@@ -9,7 +9,7 @@ import (
 	"github.com/edgereel/edgereel/internal/cluster/keyfiles"
 )
 
-// loadKeyFiles downloads the files of expired idempotency keys that the restored shards name. A
+// loadKeyFiles downloads the files of idempotency keys that the restored shards name. A
 // verification only checks that they exist, because it reads them with all other objects.
 func (r *run) loadKeyFiles(ctx context.Context) error {
 	for _, s := range r.shards {
@@ -31,7 +31,7 @@ func (r *run) loadKeyFiles(ctx context.Context) error {
 			return keyfiles.DirOf(r.workDir, s.Shard).Import(files[i], content)
 		})
 		if err != nil {
-			return fmt.Errorf("read the expired idempotency keys of shard %d: %w", s.Shard, err)
+			return fmt.Errorf("read the idempotency keys of shard %d: %w", s.Shard, err)
 		}
 	}
 	return nil

@@ -1,6 +1,7 @@
 package restore
 
 import (
+	"crypto/sha256"
 	"testing"
 
 	"github.com/edgereel/edgereel/storage"
@@ -20,7 +21,7 @@ func shardWithKeyFile(t *testing.T, id wallet.ID) *shard {
 	}
 	s := shardWith(t, wallet.Version, &wallet.OpenWallet{Operator: "acme", Currency: "EUR", Wallet: id},
 		clock(20_000), depositOf(id, "old"), clock(20_125), depositOf(id, "young"))
-	file, _ := wallet.EncodeKeyFile(s.state.Shard.OldestExpiredKeys(1))
+	file := wallet.KeyFile{Keys: 1, Digest: sha256.Sum256(s.state.Shard.NextKeyFile(1))}
 	if err := testRun().apply(s, &wallet.OffloadKeys{File: file}); err != nil {
 		t.Fatal(err)
 	}

@@ -1,14 +1,19 @@
-// Package keyfiles keeps a shard's expired idempotency keys on disk (PROTOCOL 53).
+// Package keyfiles keeps all but a shard's newest idempotency keys on disk (PROTOCOL 53).
 //
 // The shard's state names immutable key files by their digests. A [Dir] stores them, an [Index]
-// finds a key among all of them with a few reads, and a [Keeper] creates, fetches and scrubs them.
+// finds a key among all of them with a few reads, and a [Keeper] creates, fetches, scrubs and
+// rebuilds them.
 // Only the leader reads them, before it proposes an operation, so applying entries never waits for one.
 package keyfiles
 
 import (
+	"crypto/sha256"
 	"errors"
 	"fmt"
+	"hash/crc32"
+	"io"
 	"io/fs"
+	"math"
 	"os"
 	"path/filepath"
 
@@ -38,7 +43,7 @@ func (d Dir) Path(f wallet.KeyFile) string { return d.join(f.Digest.String() + k
 
 // Write stores a key file durably, unless content is not that file.
 func (d Dir) Write(f wallet.KeyFile, content []byte) error {
-	if _, err := f.Decode(content); err != nil {
+	if err := f.Check(content); err != nil {
 		return err
 	}
 	if err := durable.MakeDirs(string(d)); err != nil {
@@ -47,8 +52,14 @@ func (d Dir) Write(f wallet.KeyFile, content []byte) error {
 	return durable.WriteFile(d.Path(f), content, 0o600)
 }
 
-// errCorrupt means that a file exists, but has the wrong content.
-var errCorrupt = errors.New("corrupt")
+func digestOf(content []byte) wallet.Hash { return sha256.Sum256(content) }
+
+var (
+	// errCorrupt means that a file exists, but has the wrong content.
+	errCorrupt = errors.New("corrupt")
+	// errMissing means that the index needs a key file that the replica lacks.
+	errMissing = errors.New("a key file is missing")
+)
 
 // Read returns the verified content of a key file.
 func (d Dir) Read(f wallet.KeyFile) ([]byte, error) {
@@ -56,7 +67,7 @@ func (d Dir) Read(f wallet.KeyFile) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if _, err := f.Decode(content); err != nil {
+	if err := f.Check(content); err != nil {
 		return nil, fmt.Errorf("%s is %w", d.Path(f), errCorrupt)
 	}
 	return content, nil
@@ -88,16 +99,53 @@ func (d Dir) Import(f wallet.KeyFile, content []byte) error {
 
 func (d Dir) lostPath(f wallet.KeyFile) string { return d.join(f.Digest.String() + lostSuffix) }
 
-// keys is like Export, but returns the keys in ascending order. Those of a written-off file are all zero.
-func (d Dir) keys(f wallet.KeyFile) ([]wallet.ID, error) {
-	content, err := d.Export(f)
+// entries is like Export, but returns the file's index entries. Those of a written-off file are all zero.
+func (d Dir) entries(f numberedFile) (entries, error) {
+	content, err := d.Export(f.KeyFile)
 	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return nil, fmt.Errorf("%w: %w", errMissing, err)
 	case err != nil:
 		return nil, err
 	case len(content) == 0:
-		return make([]wallet.ID, f.Keys), nil
+		return make(entries, int(f.Keys)*entryBytes), nil
 	}
-	return f.Decode(content)
+	list := make([]entry, 0, f.Keys)
+	for offset, r := range wallet.KeyRecords(content) {
+		list = append(list, newEntry(r, f.number, offset))
+	}
+	return sortEntries(list), nil
+}
+
+// record reads the record of an index entry from its file. The key of a written-off file has none,
+// so it counts as expired for as long as the index remembers it.
+func (d Dir) record(f wallet.KeyFile, e *entry) ([]byte, error) {
+	if e.offset() == 0 {
+		return nil, nil
+	}
+	file, err := os.Open(d.Path(f))
+	if errors.Is(err, fs.ErrNotExist) && d.WrittenOff(f) {
+		return nil, nil
+	} else if err != nil {
+		return nil, err
+	}
+	defer func() { _ = file.Close() }() // only read
+	var buffer [1 + math.MaxUint8]byte  // a length byte precedes the record
+	if _, err := file.ReadAt(buffer[:], e.offset()-1); err != nil && !errors.Is(err, io.EOF) {
+		return nil, err
+	}
+	record := buffer[1:][:buffer[0]]
+	if len(record) == 0 || crc32.Checksum(record, castagnoli) != e.checksum() {
+		_, err := d.Export(f) // this deletes the file if it is corrupt
+		return nil, errors.Join(fmt.Errorf("a record in %s is %w", d.Path(f), errCorrupt), err)
+	}
+	return record, nil
+}
+
+// lacks reports whether a file is neither stored nor written off.
+func (d Dir) lacks(f wallet.KeyFile) bool {
+	_, err := os.Stat(d.Path(f))
+	return err != nil && !d.WrittenOff(f)
 }
 
 // WrittenOff reports whether an administrator has accepted the loss of a key file.

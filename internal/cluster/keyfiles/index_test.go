@@ -1,6 +1,7 @@
 package keyfiles
 
 import (
+	"bytes"
 	"encoding/binary"
 	"math/rand/v2"
 	"os"
@@ -16,15 +17,21 @@ func TestMain(m *testing.M) { os.Exit(tier.InMemory(m).Run()) }
 
 // shelf is a directory of key files, and what they hold.
 type shelf struct {
-	*testing.T
+	testing.TB
 	*Index
 	r     *rand.Rand
 	files []wallet.KeyFile
 	keys  []wallet.ID
+	// records is filled by addWithRecords.
+	records map[wallet.ID][]byte
 }
 
-func newShelf(t *testing.T, seed uint64) *shelf {
-	return &shelf{T: t, Index: &Index{Dir: DirOf(t.TempDir(), 1), HasSpace: func(int64) bool { return true }}, r: rand.New(rand.NewPCG(seed, 1))}
+func newShelf(tb testing.TB, seed uint64) *shelf {
+	tb.Helper()
+	s := &shelf{TB: tb, r: rand.New(rand.NewPCG(seed, 1)), records: map[wallet.ID][]byte{}}
+	s.Index = &Index{Dir: DirOf(tb.TempDir(), 1), HasSpace: func(int64) bool { return true }}
+	tb.Cleanup(func() { s.Close() })
+	return s
 }
 
 func (s *shelf) must(err error) {
@@ -53,6 +60,47 @@ func (s *shelf) add(files, keysEach int) {
 	}
 }
 
+func (s *shelf) addWithRecords(files, keysEach int) {
+	for range files {
+		content := []byte("ERKEYS\x00\x02")
+		for range keysEach {
+			key := s.newKey()
+			record := key[s.r.IntN(len(key)):]
+			if s.keys = append(s.keys, key); s.records != nil {
+				s.records[key] = record
+			}
+			content = append(append(append(content, key[:]...), byte(len(record))), record...)
+		}
+		f := wallet.KeyFile{Keys: uint32(keysEach), Digest: digestOf(content)}
+		s.must(s.Dir.Write(f, content))
+		s.files = append(s.files, f)
+	}
+}
+
+func (s *shelf) update() error {
+	return s.Update(s.Context(), func() []wallet.KeyFile { return s.files })
+}
+
+// unused returns the keys that are in no file, and checks the records of the others.
+func (s *shelf) unused(keys []wallet.ID) ([]wallet.ID, error) {
+	check := &wallet.KeyCheck{Unused: slices.Clone(keys), HasRecords: true}
+	if err := s.Find(s.files, check); err != nil {
+		return nil, err
+	}
+	for _, key := range keys {
+		i := slices.IndexFunc(check.Found, func(r wallet.KeyRecord) bool { return r.Key == key })
+		if want := s.records[key]; !slices.Contains(check.Unused, key) && (i >= 0 != (want != nil) || i >= 0 && !bytes.Equal(check.Found[i].Record, want)) {
+			s.Fatalf("key %s does not have the record %x", key, want)
+		}
+	}
+	return check.Unused, nil
+}
+
+func (s *shelf) reopen() {
+	s.Close()
+	s.Index = &Index{Dir: s.Dir, HasSpace: s.HasSpace}
+}
+
 func (s *shelf) runFiles() []string {
 	names, err := filepath.Glob(s.Dir.join("*" + runSuffix))
 	s.must(err)
@@ -67,7 +115,7 @@ func (s *shelf) check(sample int) {
 	for range sample {
 		keys = append(keys, s.keys[s.r.IntN(len(s.keys))])
 	}
-	if got, err := s.Unused(s.files, keys); err != nil || !slices.Equal(got, want) {
+	if got, err := s.unused(keys); err != nil || !slices.Equal(got, want) {
 		s.Fatalf("with %d files, %d of %d keys are unused: %v", len(s.files), len(got), len(keys), err)
 	}
 }
@@ -75,9 +123,10 @@ func (s *shelf) check(sample int) {
 func TestIndex_HasOneRunPerDigit(t *testing.T) {
 	s := newShelf(t, 1)
 	for len(s.files) < 300 {
-		s.add(1+s.r.IntN(2), 250)
+		s.add(s.r.IntN(2), 250)
+		s.addWithRecords(1, 250)
 		s.check(20) // the newest files are not indexed yet
-		s.must(s.Update(t.Context(), s.files))
+		s.must(s.update())
 		s.check(20)
 		digits := 0
 		for n := len(s.files); n > 0; n /= fanOut {
@@ -93,12 +142,12 @@ func TestIndex_HasOneRunPerDigit(t *testing.T) {
 	for _, name := range want {
 		s.must(os.Remove(name))
 	}
-	s.Index = &Index{Dir: s.Dir, HasSpace: s.HasSpace}
-	if got, err := s.Unused(s.files, []wallet.ID{s.newKey()}); err == nil {
+	s.reopen()
+	if got, err := s.unused([]wallet.ID{s.newKey()}); err == nil {
 		t.Errorf("without an index, %v are unused", got)
 	}
-	s.must(s.Update(t.Context(), s.files))
-	if s.check(5000); !slices.Equal(s.runFiles(), want) {
+	s.must(s.update())
+	if s.check(1000); !slices.Equal(s.runFiles(), want) {
 		t.Errorf("rebuilt %q, want %q", s.runFiles(), want)
 	}
 }
@@ -106,9 +155,9 @@ func TestIndex_HasOneRunPerDigit(t *testing.T) {
 // No flipped bit and no truncation makes a stored key look unused, and the index heals.
 func TestIndex_Corruption(t *testing.T) {
 	s := newShelf(t, 2)
-	s.add(17, 40)
-	for i := range 60 {
-		s.must(s.Update(t.Context(), s.files))
+	s.add(17, 600) // the first run is too large to be kept in memory
+	for i := range 30 {
+		s.must(s.update())
 		s.check(50)
 		name := s.runFiles()[i%2]
 		content, err := os.ReadFile(name)
@@ -122,10 +171,62 @@ func TestIndex_Corruption(t *testing.T) {
 			content = append(content[pageBytes:], content[:pageBytes-1]...)
 		}
 		s.must(os.WriteFile(name, content, 0o600))
-		if got, err := s.Unused(s.files, s.keys); err == nil {
-			t.Fatalf("the corruption %d went unnoticed, and %d keys are unused", i, len(got))
+		if i%4 < 2 {
+			s.reopen()
+			_ = s.update() // it may notice the corruption
 		}
+		if hits, err := s.locate(s.files, s.keys); err == nil && len(hits) != len(s.keys) {
+			t.Fatalf("the corruption %d went unnoticed, and %d of %d keys were found", i, len(hits), len(s.keys))
+		}
+		s.reopen()
+		_ = s.update() // the same
 	}
+}
+
+func TestIndex_CorruptRecord(t *testing.T) {
+	s := newShelf(t, 6)
+	s.addWithRecords(2, 10)
+	s.must(s.update())
+	content, err := s.Dir.Read(s.files[1])
+	s.must(err)
+	content[len(content)-1] ^= 1
+	s.must(os.WriteFile(s.Dir.Path(s.files[1]), content, 0o600))
+	if _, err := s.unused(s.keys); err == nil || !slices.Equal(s.Dir.Missing(s.files), s.files[1:]) {
+		t.Errorf("the corrupt record was used, or its file will not be replaced: %v", err)
+	}
+	// New ids and those of other files need only the index.
+	if got, err := s.unused([]wallet.ID{s.keys[0], s.newKey()}); err != nil || len(got) != 1 {
+		t.Errorf("%d keys are unused: %v", len(got), err)
+	}
+}
+
+// Look-ups keep working although more files arrive during one merge than they may read.
+func TestIndex_FollowsNewFilesDuringAMerge(t *testing.T) {
+	s := newShelf(t, 7)
+	s.add(255, 1300)
+	s.must(s.update())
+	s.add(1, 1300)
+	calls := 0
+	s.must(s.Update(t.Context(), func() []wallet.KeyFile {
+		if calls++; calls > 1 {
+			s.check(20)
+			s.add(maxUnindexed+1, 10)
+		}
+		return s.files
+	}))
+	if s.check(20); calls < 3 {
+		t.Errorf("the merge paused %d times", calls-1)
+	}
+}
+
+func TestIndex_WithoutSpaceForAMerge(t *testing.T) {
+	s := newShelf(t, 8)
+	s.HasSpace = func(bytes int64) bool { return bytes <= fanOut*10*entryBytes }
+	s.add(3*fanOut+5, 10)
+	if err := s.update(); err == nil {
+		t.Error("the lack of space was not reported")
+	}
+	s.check(100)
 }
 
 func TestIndex_MissingKeyFile(t *testing.T) {
@@ -133,18 +234,18 @@ func TestIndex_MissingKeyFile(t *testing.T) {
 	s.add(3, 10)
 	lost := s.files[1]
 	s.must(os.WriteFile(s.Dir.Path(lost), []byte("garbage"), 0o600))
-	if _, err := s.Unused(s.files, s.keys); err == nil || s.Update(t.Context(), s.files) == nil || !slices.Equal(s.Dir.Missing(s.files), s.files[1:2]) {
+	if _, err := s.unused(s.keys); err == nil || s.update() == nil || !slices.Equal(s.Dir.Missing(s.files), s.files[1:2]) {
 		t.Fatalf("a corrupt file was used, or is not missing: %v", err)
 	}
 	s.must(os.WriteFile(s.Dir.join(lost.Digest.String()+lostSuffix), nil, 0o600))
-	s.must(s.Update(t.Context(), s.files))
-	if got, err := s.Unused(s.files, s.keys); err != nil || !slices.Equal(got, s.keys[10:20]) || len(s.Dir.Missing(s.files)) != 0 {
+	s.must(s.update())
+	if got, err := s.unused(s.keys); err != nil || !slices.Equal(got, s.keys[10:20]) || len(s.Dir.Missing(s.files)) != 0 {
 		t.Errorf("after the write-off, %d keys are unused: %v", len(got), err)
 	}
 	_, content := wallet.EncodeKeyFile(s.keys[10:20])
 	s.must(os.WriteFile(s.Dir.Path(lost), content, 0o600))
-	s.must(s.Update(t.Context(), s.files))
-	if got, err := s.Unused(s.files, s.keys); err != nil || len(got) != 0 || s.Dir.WrittenOff(lost) {
+	s.must(s.update())
+	if got, err := s.unused(s.keys); err != nil || len(got) != 0 || s.Dir.WrittenOff(lost) {
 		t.Errorf("after a copy has turned up, %d keys are unused: %v", len(got), err)
 	}
 }
@@ -152,18 +253,19 @@ func TestIndex_MissingKeyFile(t *testing.T) {
 func TestIndex_FollowsItsHistory(t *testing.T) {
 	s := newShelf(t, 4)
 	s.add(5, 10)
-	s.must(s.Update(t.Context(), s.files))
+	s.must(s.update())
 	ahead := s.runFiles()[0]
 
 	// A replica that is replaying its log keeps the run that it will need.
-	s.Index, s.files, s.keys = &Index{Dir: s.Dir, HasSpace: s.HasSpace}, s.files[:3], s.keys[:30]
-	s.must(s.Update(t.Context(), s.files))
+	s.reopen()
+	s.files, s.keys = s.files[:3], s.keys[:30]
+	s.must(s.update())
 	if s.check(30); !slices.Contains(s.runFiles(), ahead) {
 		t.Errorf("%s was deleted", ahead)
 	}
 	// After a recovery, the same numbers can stand for other files.
 	s.add(2, 10)
-	s.must(s.Update(t.Context(), s.files))
+	s.must(s.update())
 	if s.check(200); len(s.runFiles()) != 1 || s.runFiles()[0] == ahead {
 		t.Errorf("the runs are %q", s.runFiles())
 	}

@@ -139,6 +139,7 @@ func (c *cluster) load(path string) {
 func (c *cluster) start(names ...string) {
 	launcher := nodes.Launcher{Network: c.network, Options: func(opts *node.Options) {
 		opts.Games = slices.DeleteFunc(games.All(), func(g games.Game) bool { return g.ID != game })
+		opts.KeyFileKeys = c.segmentRecords
 		opts.SegmentRecords, opts.Sockets.Mesh = c.segmentRecords, countingConn{opts.Sockets.Mesh, &c.sent}
 		// A start reads the Raft log, whose files otherwise grow to 16 MiB before they are reused.
 		opts.Storage = func(cfg *storage.Config) { cfg.SegmentBytes = 32 << 10 }

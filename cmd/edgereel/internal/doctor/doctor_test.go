@@ -137,7 +137,7 @@ func TestDiagnose(t *testing.T) {
 		}, "disk of us", "fsync takes 100ms", 0},
 		{"a missing key file", func(t *testing.T, n []Node) {
 			n[1].Metrics = metrics(t, map[string]float64{`edgereel_key_files_failing{shard="2"}`: 1})
-		}, "expired idempotency keys on us", "may refuse new payments", 0},
+		}, "idempotency keys on us", "may refuse new payments", 0},
 		{"no leader although all answer", func(_ *testing.T, n []Node) {
 			for i := range n {
 				n[i].Status.Shards[1].Leader = ""

@@ -16,7 +16,7 @@ func (c *cluster) history() {
 				"check that storage.archive in node.yaml is mounted or reachable, and its credentials; the node's log has the error")
 		}
 		if failing, _ := n.Metrics.gauge("edgereel_key_files_failing"); failing > 0 {
-			c.fail("expired idempotency keys on "+n.Name, "the node lacks some of their files or cannot index them, so the shards that it leads may refuse new payments",
+			c.fail("idempotency keys on "+n.Name, "the node lacks some of their files or cannot index them, so the shards that it leads may refuse new payments",
 				"check the node's free disk space; its log names the file, which it fetches from any voter that has it")
 		}
 		if failing, _ := n.Metrics.gauge("edgereel_pruning_failing"); failing > 0 {

@@ -132,7 +132,7 @@ func (c *cluster) found(shards int, names ...string) {
 func (c *cluster) start(names ...string) {
 	launcher := nodes.Launcher{Network: c.network, Options: func(opts *node.Options) {
 		opts.Games, opts.SegmentRecords, opts.FreeBytes = append([]games.Game{}, c.games...), 16, c.freeBytes
-		opts.Now = c.now
+		opts.Now, opts.KeyFileKeys = c.now, keyFileKeys
 	}}
 	for _, name := range names {
 		c.network.Up(name)

@@ -1,6 +1,7 @@
 package rebalance_test
 
 import (
+	"context"
 	"crypto/rand"
 	"errors"
 	"fmt"
@@ -31,7 +32,10 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// expireKeys deposits under the ids old-0 and so on, lets them expire, and waits until they are in files.
+const keyFileKeys = 16
+
+// expireKeys deposits under the ids old-0 and so on, lets them expire, and adds two files of young ids.
+// It waits until all but the newest young ones are in files.
 func (c *cluster) expireKeys(id string, count int) (files []wallet.KeyFile) {
 	parsed, err := wallet.ParseID(id)
 	c.must(err)
@@ -48,11 +52,11 @@ func (c *cluster) expireKeys(id string, count int) (files []wallet.KeyFile) {
 		deposit(fmt.Sprint("old-", i))
 	}
 	setClock(time.Now())
-	for i := range count / 4 {
+	for i := range 2 * keyFileKeys {
 		deposit(fmt.Sprint("young-", i))
 	}
 	patience.NoError(c.T, "the keys leave memory", func() error {
-		if c.leaderOf(1).View(func(sh *wallet.Shard) { files = sh.KeyFiles() }); 16*len(files) != count {
+		if c.leaderOf(1).View(func(sh *wallet.Shard) { files = sh.KeyFiles() }); len(files) != count/keyFileKeys+1 {
 			return fmt.Errorf("there are %d files", len(files))
 		}
 		return nil
@@ -106,24 +110,10 @@ func TestKeyFiles_SurviveLossMovesAndRecovery(t *testing.T) {
 		_, err := operator.BlockPlayer(c.Context(), &edgereelv1.BlockPlayerRequest{Player: "ann", Key: "k", Reason: "test", Person: "sam", AllowDeposits: true})
 		c.must(err)
 
-		// While nobody has the files, only retries of young payments succeed.
-		away := c.TempDir()
-		for _, name := range []string{"eu1", "us1"} {
-			c.must(os.Rename(string(keyfiles.DirOf(c.configs[name].Data, 1)), filepath.Join(away, name)))
-		}
-		for txn, want := range map[string]bool{"old-0": false, "second": false, "young-1": true} {
-			_, err := operator.Deposit(c.Context(), &edgereelv1.DepositRequest{Wallet: id, TransactionId: txn, AmountMinor: 1, Currency: "EUR"})
-			if (err == nil) != want || client.CodeOf(err) == "key_expired" {
-				c.Errorf("%s without the files: %v", txn, err)
-			}
-		}
-		c.must(os.CopyFS(string(keyfiles.DirOf(c.configs["us1"].Data, 1)), os.DirFS(filepath.Join(away, "us1"))))
-		c.wantOldKeysKnown(id, "second")
-
 		c.start("ap1")
 		c.awaitKeyFiles("ap1", files)
 		c.must(os.WriteFile(keyfiles.DirOf(c.configs["ap1"].Data, 1).Path(files[0]), nil, 0o600))
-		<-time.After(2 * time.Minute) // the scrub reads one file a minute
+		<-time.After(4 * time.Minute) // the scrub reads one file a minute
 		c.awaitKeyFiles("ap1", files)
 
 		c.join("", "eu2")
@@ -136,6 +126,102 @@ func TestKeyFiles_SurviveLossMovesAndRecovery(t *testing.T) {
 
 		c.recoverAlone(1)
 		c.awaitKeyFiles("ap1", files)
+	})
+}
+
+// hideKeyFiles restarts voters with a plain file in the place of their key files, so that they can
+// neither fetch nor rebuild them. The returned function brings back a voter's directory.
+func (c *cluster) hideKeyFiles(names ...string) (reveal func(name string)) {
+	dir := func(name string) string { return string(keyfiles.DirOf(c.configs[name].Data, 1)) }
+	c.stop(names...)
+	for _, name := range names {
+		c.must(os.Rename(dir(name), dir(name)+".hidden"))
+		c.must(os.WriteFile(dir(name), nil, 0o600))
+	}
+	c.start(names...)
+	return func(name string) {
+		c.must(os.Remove(dir(name)))
+		c.must(os.Rename(dir(name)+".hidden", dir(name)))
+	}
+}
+
+func (c *cluster) depositCent(id, txn string) (*edgereelv1.CashResponse, error) {
+	return c.client.Operator(c.token).Deposit(c.Context(), &edgereelv1.DepositRequest{Wallet: id, TransactionId: txn, AmountMinor: 1, Currency: "EUR"})
+}
+
+// The home voter cannot get the files. It is not asked to lead, and hands over if it is made to.
+func TestKeyFiles_AVoterWithoutThemDoesNotLead(t *testing.T) {
+	run(t, 1, func(c *cluster) {
+		id := c.openWallet("ann", "eu")
+		files := c.expireKeys(id, 48)
+		c.awaitKeyFiles("us1", files)
+		c.awaitKeyFiles("ap1", files)
+		reveal, home := c.hideKeyFiles("eu1"), c.nodes["eu1"].Group(1)
+		for i := range 40 {
+			<-time.After(time.Second)
+			if _, err := c.depositCent(id, fmt.Sprint("meanwhile-", i)); err != nil || home.Leads() {
+				c.Fatalf("after %d s, the deposit returned %v, or the home voter leads", i, err)
+			}
+		}
+		c.must(c.leaderOf(1).GiveTo(c.Context(), "eu1"))
+		began := time.Now()
+		if _, err := c.depositCent(id, "forced"); err != nil || home.Leads() || time.Since(began) > time.Second {
+			c.Fatalf("the deposit returned %v after %s, or the home voter still leads", err, time.Since(began))
+		}
+		reveal("eu1")
+		patience.NoError(c.T, "leadership goes home", func() error {
+			if !home.Leads() {
+				return errors.New("it has not")
+			}
+			return nil
+		})
+		c.wantOldKeysKnown(id, "new")
+	})
+}
+
+// While no voter has the files, the shard keeps its leader and refuses only what needs them.
+func TestKeyFiles_AreRebuiltFromTheJournal(t *testing.T) {
+	run(t, 1, func(c *cluster) {
+		id := c.openWallet("ann", "eu")
+		operator := c.client.Operator(c.token)
+		_, err := operator.BlockPlayer(c.Context(), &edgereelv1.BlockPlayerRequest{Player: "bea", Key: "k", Reason: "test", Person: "sam", AllowUnknownPlayer: true})
+		c.must(err)
+		files, all := c.expireKeys(id, 48), []string{"eu1", "us1", "ap1"}
+		for _, name := range all {
+			c.awaitKeyFiles(name, files)
+		}
+		c.hideKeyFiles(all...)
+		patience.NoError(c.T, "a retry from memory", func() error { _, err := c.depositCent(id, "young-31"); return err })
+		<-time.After(3 * time.Second) // every voter has replayed its log, and has noticed what it lacks
+		term := c.leaderOf(1).Status().Term
+		for _, txn := range []string{"old-0", "young-0", "new"} {
+			ctx, cancel := context.WithTimeout(c.Context(), 2*time.Second) // the client retries until then
+			_, err := operator.Deposit(ctx, &edgereelv1.DepositRequest{Wallet: id, TransactionId: txn, AmountMinor: 1, Currency: "EUR"})
+			if cancel(); err == nil || client.CodeOf(err) == "key_expired" {
+				c.Errorf("%s without the files: %v", txn, err)
+			}
+		}
+		if c.openWallet("cid", "eu"); c.leaderOf(1).Status().Term != term {
+			c.Error("leadership has moved although no voter has the files")
+		}
+
+		for _, name := range all {
+			c.must(os.Remove(string(keyfiles.DirOf(c.configs[name].Data, 1))))
+		}
+		for _, name := range all {
+			c.awaitKeyFiles(name, files)
+		}
+		c.wantOldKeysKnown(id, "new")
+		reverse := func(txn string) (*edgereelv1.CashResponse, error) {
+			return operator.Reverse(c.Context(), &edgereelv1.ReverseRequest{Wallet: id, TransactionId: txn, OriginalTransactionId: "young-1"})
+		}
+		if res, err := reverse("back"); err != nil || res.GetTombstone() || res.GetBalanceMinor() != 48+2*keyFileKeys {
+			c.Errorf("the reversal returned %v, %v", res, err)
+		}
+		c.wantCode("already_reversed")(reverse("again"))
+		if res, err := operator.LookUpTransaction(c.Context(), &edgereelv1.LookUpTransactionRequest{Wallet: id, TransactionId: "young-1"}); res.GetReversal() == nil {
+			c.Errorf("the look-up returned %v, %v", res, err)
+		}
 	})
 }
 
@@ -245,17 +331,12 @@ func TestKeyFiles_AreBackedUpAndRestored(t *testing.T) {
 	})
 }
 
-// loseKeyFile deletes a key file from all voters. The returned function writes it off.
-func (c *cluster) loseKeyFile(f wallet.KeyFile) (writeOff func()) {
-	var paths []string
+// writeOffKeyFile deletes a key file from all voters, and writes it off before they can rebuild it.
+func (c *cluster) writeOffKeyFile(f wallet.KeyFile) {
 	for name := range c.nodes {
-		paths = append(paths, keyfiles.DirOf(c.configs[name].Data, 1).Path(f))
-		c.must(os.Remove(paths[len(paths)-1]))
-	}
-	return func() {
-		for _, path := range paths {
-			c.must(os.WriteFile(strings.TrimSuffix(path, ".keys")+".lost", nil, 0o600))
-		}
+		path := keyfiles.DirOf(c.configs[name].Data, 1).Path(f)
+		c.must(os.WriteFile(strings.TrimSuffix(path, ".keys")+".lost", nil, 0o600))
+		c.must(os.Remove(path))
 	}
 }
 
@@ -263,7 +344,11 @@ func TestKeyFiles_WriteOffReachesTheBackup(t *testing.T) {
 	tier.CI(t)
 	run(t, 1, func(c *cluster) {
 		files := c.expireKeys(c.openWallet("ann", "eu"), 48)
-		writeOff := c.loseKeyFile(files[1])
+		all := []string{"eu1", "us1", "ap1"}
+		for _, name := range all {
+			c.awaitKeyFiles(name, files)
+		}
+		reveal := c.hideKeyFiles(all...)
 		b := c.startBackup()
 		patience.NoError(c.T, "a snapshot", func() error {
 			for _, g := range call(c, (*client.NodeCaller).GetBackup, &edgereelv1.GetBackupRequest{}).GetGroups() {
@@ -279,7 +364,10 @@ func TestKeyFiles_WriteOffReachesTheBackup(t *testing.T) {
 				break
 			}
 		}
-		writeOff()
+		for _, name := range all {
+			reveal(name)
+		}
+		c.writeOffKeyFile(files[1])
 		b.backUp()
 		if _, dir := b.restoreAlone(); len(dir.Missing(files)) > 0 || !dir.WrittenOff(files[1]) {
 			c.Errorf("the restored voter lacks %v, or the write-off", dir.Missing(files))
@@ -291,7 +379,11 @@ func TestKeyFiles_WriteOffReachesANewVoter(t *testing.T) {
 	tier.CI(t)
 	run(t, 1, func(c *cluster) {
 		id := c.openWallet("ann", "eu")
-		c.loseKeyFile(c.expireKeys(id, 64)[3])()
+		files := c.expireKeys(id, 64)
+		for name := range c.nodes {
+			c.awaitKeyFiles(name, files)
+		}
+		c.writeOffKeyFile(files[3])
 		c.join("", "eu2")
 		c.rebalance(drain("eu1"))
 		c.wantHeld(map[string]int{"eu2": 1, "us1": 1, "ap1": 1})

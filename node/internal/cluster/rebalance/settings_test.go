@@ -53,7 +53,7 @@ func (c *cluster) commit(shard uint32, step samplesettings.Step) {
 
 func (c *cluster) commitOp(shard uint32, op wallet.Op) {
 	c.Helper()
-	c.commit(shard, func(*wallet.Shard) wallet.Op { return op })
+	c.commit(shard, func(sh *wallet.Shard) wallet.Op { return sh.WithNewKeys(op) })
 }
 
 func (c *cluster) commitSamples(shard uint32) {

@@ -11,6 +11,9 @@ import (
 // Voters that are down are ignored.
 func (s *Service) CheckFetched(ctx context.Context, shard uint32, node string, voters []string) error {
 	own, err := s.ask(ctx, node, question{Shard: shard})
+	if err == nil && own.LacksKeys && len(own.MissingKeyFiles) == 0 {
+		return fmt.Errorf("%s is indexing the files of idempotency keys", node)
+	}
 	if known, _ := s.KeyFiles(shard); err != nil || len(own.Unavailable)+len(own.MissingKeyFiles) == 0 && own.KeyFiles >= known {
 		return err
 	}
@@ -27,7 +30,7 @@ func (s *Service) CheckFetched(ctx context.Context, shard uint32, node string, v
 		return fmt.Errorf("%s is fetching sequences %s of the journal", node, lacking)
 	}
 	if lacking := keyFiles.Without(own.heldKeyFiles()...); len(lacking) > 0 {
-		return fmt.Errorf("%s is fetching %d of the files of expired idempotency keys", node, lacking.Count())
+		return fmt.Errorf("%s is fetching %d of the files of idempotency keys", node, lacking.Count())
 	}
 	return err
 }

@@ -33,10 +33,12 @@ type question struct {
 type holdings struct {
 	SealedSeq   uint64         `json:"sealed_seq"`
 	Unavailable storage.Ranges `json:"unavailable"`
-	// KeyFiles counts the shard's files of expired idempotency keys, as far as the voter has applied
+	// KeyFiles counts the shard's files of idempotency keys, as far as the voter has applied
 	// its log. MissingKeyFiles has the numbers of those that it lacks, from 1.
 	KeyFiles        uint64         `json:"key_files,omitzero"`
 	MissingKeyFiles storage.Ranges `json:"missing_key_files,omitempty"`
+	// LacksKeys is true while the voter cannot look up keys, for want of files or of their index.
+	LacksKeys bool `json:"lacks_keys,omitzero"`
 	// RootsSeq is the end of the segments whose Merkle roots the voter has stored.
 	RootsSeq uint64 `json:"roots_seq,omitempty"`
 	// Objection says why the range in ConfirmLost may not be lost. Digest is that of the
@@ -78,6 +80,7 @@ func (s *Service) respond(ctx context.Context, q question) (holdings, error) {
 	}
 	h := holdingsOf(journal)
 	h.KeyFiles, h.MissingKeyFiles = s.KeyFiles(q.Shard)
+	h.LacksKeys = s.LacksKeys != nil && s.LacksKeys(q.Shard)
 	// What is left of pruned history is its roots, and the last copy of those must be kept too.
 	h.Unavailable = h.Unavailable.With(storage.Range{First: s.Roots(q.Shard) + 1, Last: journal.Boundary().Seq})
 	if q.Roots {

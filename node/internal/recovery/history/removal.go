@@ -62,7 +62,7 @@ func (s *Service) checkKeyFilesStay(ctx context.Context, shard uint32, node stri
 		return silent || len(leaving.heldKeyFiles().Without(copied...)) > 0
 	})
 	if len(leaving.heldKeyFiles().Without(copied...)) > 0 {
-		return api.Refuse("last_copy", "%s may have the only copy of expired idempotency keys of shard %d, which the other voters are still fetching", node, shard)
+		return api.Refuse("last_copy", "%s may have the only copy of idempotency keys of shard %d, which the other voters are still fetching", node, shard)
 	}
 	return nil
 }

@@ -27,9 +27,11 @@ type Service struct {
 	Node string
 	// Journal returns this node's journal of a shard, or nil.
 	Journal func(shard uint32) *storage.Journal
-	// KeyFiles counts a shard's files of expired idempotency keys, and lists the numbers of those
+	// KeyFiles counts a shard's files of idempotency keys, and lists the numbers of those
 	// that this node lacks, from 1.
 	KeyFiles func(shard uint32) (count uint64, missing storage.Ranges)
+	// LacksKeys, which is optional, reports whether this node cannot look up a shard's keys yet.
+	LacksKeys func(shard uint32) bool
 	// Voters returns a shard's voters, or none if there is no such shard.
 	Voters func(shard uint32) []string
 	// Up reports whether another node is running.

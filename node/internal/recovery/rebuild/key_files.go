@@ -9,7 +9,7 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// mergeKeyFiles copies the files of expired idempotency keys that this node lacks from the other
+// mergeKeyFiles copies the files of idempotency keys that this node lacks from the other
 // survivors, and describes those that nobody has. The files are named after their content, so
 // they can go straight into the data directory.
 func (cfg *Config) mergeKeyFiles(shards map[uint32]*wallet.Shard) (missing []string, err error) {
@@ -33,7 +33,7 @@ func (cfg *Config) mergeKeyFiles(shards map[uint32]*wallet.Shard) (missing []str
 			}
 		}
 		if lacking > 0 {
-			missing = append(missing, fmt.Sprintf("%d files of expired idempotency keys of shard %d", lacking, id))
+			missing = append(missing, fmt.Sprintf("%d files of idempotency keys of shard %d", lacking, id))
 		}
 	}
 	return missing, nil

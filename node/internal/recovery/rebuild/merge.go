@@ -32,7 +32,7 @@ func (cfg *Config) mergeBlobsAndKeys(ctx context.Context, dir string, releases *
 	}
 	expired, err := cfg.mergeKeyFiles(shards)
 	if err != nil {
-		return nil, fmt.Errorf("merge the expired idempotency keys: %w", err)
+		return nil, fmt.Errorf("merge the idempotency keys: %w", err)
 	}
 	missing = slices.Concat(modules, keys, expired)
 	if len(missing) > 0 && !cfg.AllowMissing {
