@@ -116,6 +116,7 @@ type Endpoint struct {
 	handshakes  handshakeQueue
 	newcomers   *newcomers
 	traffic     trafficMeter
+	sizeProbes  sync.Map // maps the id of each running probe to its *probeReplies
 	credentials atomic.Pointer[Credentials]
 	admission   atomic.Pointer[admission]
 	keyChanged  atomic.Bool // whether SetCredentials has ever replaced the private key
@@ -213,24 +214,24 @@ func (e *Endpoint) listenConfig() *quic.Config {
 	if slices.ContainsFunc(e.cfg.Accept, func(alpn string) bool { return !isMesh(alpn) }) {
 		idle = max(idle, e.cfg.PublicIdleTimeout)
 	}
-	return &quic.Config{
+	return withSmallPackets(&quic.Config{
 		HandshakeIdleTimeout: publicHandshakeTimeout,
 		MaxIdleTimeout:       idle,
 		MaxIncomingStreams:   e.cfg.MaxStreams,
 		EnableDatagrams:      true,
 
 		EnableStreamResetPartialDelivery: e.cfg.BrowserCertificate != nil, // WebTransport needs it
-	}
+	})
 }
 
 func (e *Endpoint) dialConfig() *quic.Config {
-	return &quic.Config{
+	return withSmallPackets(&quic.Config{
 		HandshakeIdleTimeout: e.cfg.HandshakeTimeout,
 		MaxIdleTimeout:       e.cfg.MeshIdleTimeout,
 		KeepAlivePeriod:      e.cfg.MeshKeepAlive,
 		MaxIncomingStreams:   -1, // streams go from dialer to acceptor only
 		EnableDatagrams:      true,
-	}
+	})
 }
 
 // Addr returns the local address of the socket.
@@ -264,7 +265,12 @@ func (e *Endpoint) Run(ctx context.Context) error {
 	if !e.start() {
 		return nil
 	}
-	e.run.Do(func() { close(e.running) })
+	e.run.Do(func() {
+		close(e.running)
+		if slices.ContainsFunc(e.cfg.Accept, isMesh) {
+			e.work.Go(e.serveSizeProbes)
+		}
+	})
 	err := e.accept(ctx)
 	e.work.Done()
 	return errors.Join(err, e.Close())

@@ -95,7 +95,7 @@ func (c *HTTPClient) dialQUIC(ctx context.Context, host, alpn string, cfg *quic.
 		c.mu.Unlock()
 	}
 	start := time.Now()
-	conn, err := c.quic.Dial(ctx, udp, secure, cfg) // Dial sends no 0-RTT data, which could be replayed
+	conn, err := c.quic.Dial(ctx, udp, secure, withSmallPackets(cfg)) // Dial sends no 0-RTT data, which could be replayed
 	var alert *quic.TransportError
 	if errors.As(err, &alert) && alert.ErrorCode == alertNoApplicationProtocol {
 		return nil, fmt.Errorf("connect to %s for %s: %w: %w", host, alpn, ErrNotServed, err)

@@ -125,8 +125,8 @@ func (c *tolerantConn) SetReadBuffer(int) error  { return nil }
 func (c *tolerantConn) SetWriteBuffer(int) error { return nil }
 
 // isLostPacket reports whether a send error can be hidden from quic-go and treated as
-// packet loss. It returns false for EMSGSIZE, which quic-go needs for path MTU
-// discovery, and for EIO, which makes quic-go turn off segmentation offload.
+// packet loss. It returns false for EMSGSIZE, which ends a handshake with its real cause,
+// and for EIO, which makes quic-go turn off segmentation offload.
 func isLostPacket(err error) bool {
 	for _, errno := range []syscall.Errno{
 		syscall.EPERM, syscall.ENOBUFS, syscall.ENETUNREACH,

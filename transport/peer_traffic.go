@@ -15,7 +15,7 @@ type PeerTraffic struct {
 	RTT                    time.Duration
 	SentBytes, SentPackets uint64
 	// LostPackets is a lower bound. A packet counts only when the peer acknowledges a later one,
-	// so a dead peer causes no losses. Path MTU probes, bare acknowledgements and packets that
+	// so a dead peer causes no losses. Bare acknowledgements and packets that
 	// were resent after a timeout never count. The number is negative if packets that counted
 	// in an earlier period have arrived after all.
 	LostPackets int64

@@ -7,7 +7,7 @@
 // the equivalent of ICMP "port unreachable". Sockets report it through OnRefused.
 //
 // Fragmentation is not modeled, and only jitter reorders packets.
-// Packets over 1500 bytes are dropped.
+// Packets over 1500 bytes are dropped, and SetMTU lowers that limit.
 //
 // # Concurrency
 //
@@ -28,9 +28,11 @@ import (
 )
 
 const (
-	mtuBytes      = 1500
-	inboxPackets  = 4096
-	ephemeralPort = 40000
+	mtuBytes = 1500
+	// ipv6HeaderBytes includes the UDP header.
+	ipv6HeaderBytes = 48
+	inboxPackets    = 4096
+	ephemeralPort   = 40000
 )
 
 // Path is how packets travel from one host to another, one way.
@@ -77,6 +79,8 @@ type Network struct {
 	sent    uint64 // orders packets that are due at the same time
 	lost    uint64
 	closed  bool
+	// maxPayload is the size of the largest packet that arrives.
+	maxPayload int
 }
 
 type host struct {
@@ -93,7 +97,7 @@ func New(cfg Config) *Network {
 	n := &Network{
 		cfg: cfg, wake: make(chan struct{}, 1), stop: make(chan struct{}), done: make(chan struct{}),
 		hosts: map[string]*host{}, byIP: map[netip.Addr]*host{},
-		sockets: map[netip.AddrPort]*socket{}, paths: map[[2]string]Path{}, wires: map[[2]string]*wire{},
+		sockets: map[netip.AddrPort]*socket{}, paths: map[[2]string]Path{}, wires: map[[2]string]*wire{}, maxPayload: mtuBytes,
 	}
 	go n.deliver()
 	return n
@@ -162,6 +166,17 @@ func (n *Network) SetPath(from, to string, path Path) {
 func (n *Network) SetLink(a, b string, path Path) {
 	n.SetPath(a, b, path)
 	n.SetPath(b, a, path)
+}
+
+// SetMTU makes all paths drop the packets that would exceed a size together with IPv6 and UDP
+// headers. The sender is not told. A size of 0 restores the default.
+func (n *Network) SetMTU(sizeBytes int) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.maxPayload = mtuBytes
+	if sizeBytes > 0 {
+		n.maxPayload = sizeBytes - ipv6HeaderBytes
+	}
 }
 
 // Cut stops packets from one host to another, one way, without changing the
@@ -258,7 +273,7 @@ func (n *Network) send(from, to netip.AddrPort, data []byte) {
 	src := n.byIP[from.Addr()]
 	to, reply := src.routeOut(to)
 	dst := n.byIP[to.Addr()]
-	if dst == nil || src.down || len(data) > mtuBytes {
+	if dst == nil || src.down || len(data) > n.maxPayload {
 		n.lost++
 		n.mu.Unlock()
 		return

@@ -37,9 +37,7 @@ type system struct{ net.Dialer }
 
 func (*system) ListenUDP(address string) (net.PacketConn, error) { return transport.ListenUDP(address) }
 
-func (*system) ListenTCP(address string) (net.Listener, error) {
-	return net.Listen("tcp", address) //nolint:noctx // binding a local address does not wait
-}
+func (*system) ListenTCP(address string) (net.Listener, error) { return ListenTCP(address) }
 
 // NewHTTPClient is [transport.NewHTTPClient] on the network of ctx.
 func NewHTTPClient(ctx context.Context, cfg transport.HTTPConfig) (*transport.HTTPClient, error) {
