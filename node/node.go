@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net"
 	"runtime"
 	"slices"
 	"sync"
@@ -96,6 +97,7 @@ type Node struct {
 	policy       *access.Policy
 	relay        *relay.Relay
 	peers        *peers.Client
+	resolver     *peers.Resolver
 	disk         *repair.Disk
 	certificates *identity.Certificates
 	roster       *members.Roster
@@ -205,6 +207,9 @@ func New(ctx context.Context, opts Options) (*Node, error) {
 	if opts.Rand == nil {
 		opts.Rand = rand.Reader
 	}
+	if opts.LookupNetIP == nil {
+		opts.LookupNetIP = net.DefaultResolver.LookupNetIP
+	}
 	if opts.FreeBytes == nil {
 		opts.FreeBytes = storage.FreeBytes
 	}
@@ -246,6 +251,7 @@ func New(ctx context.Context, opts Options) (*Node, error) {
 	n.watchReadiness()
 	n.runUntilClose("health reports", n.health.Run)
 	n.wg.Go(func() { n.links.Run(n.ctx, n.tel.Metrics.Links) })
+	n.runUntilClose("MTU probes", n.watchMTU)
 	n.wg.Go(func() { n.monitor.Run(n.ctx) })
 	if opts.Binary != "" {
 		n.runUntilClose("digests", n.runDigests)

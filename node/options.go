@@ -13,6 +13,7 @@ import (
 	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/games"
 	"github.com/edgereel/edgereel/internal/casino/previewdraws"
+	"github.com/edgereel/edgereel/internal/cluster/sockets"
 	"github.com/edgereel/edgereel/internal/util/stamp"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/push"
@@ -63,15 +64,14 @@ func OpenSockets(cfg config.Config) (Sockets, error) {
 			return s, errors.Join(inUse("addresses.public", cfg.Addresses.Public, err), s.Close())
 		}
 	}
-	listen := func(network, addr string) (net.Listener, error) { return net.Listen(network, addr) } //nolint:noctx // binding a local address does not wait
-	if s.PublicTCP, err = listen("tcp", cfg.Addresses.Public); err != nil {
+	if s.PublicTCP, err = sockets.ListenTCP(cfg.Addresses.Public); err != nil {
 		return s, errors.Join(inUse("addresses.public", cfg.Addresses.Public, err), s.Close())
 	}
-	if s.Admin, err = listen("tcp", cfg.Addresses.Admin); err != nil {
+	if s.Admin, err = sockets.ListenTCP(cfg.Addresses.Admin); err != nil {
 		return s, errors.Join(inUse("addresses.admin", cfg.Addresses.Admin, err), s.Close())
 	}
 	if addr := cfg.Browser.Address; addr != "" {
-		if s.BrowserTCP, err = listen("tcp", addr); err == nil {
+		if s.BrowserTCP, err = sockets.ListenTCP(addr); err == nil {
 			s.Browser, err = transport.ListenUDP(addr)
 		}
 		if err != nil {
@@ -127,6 +127,9 @@ type Options struct {
 	// and wallet IDs, crypto/rand by default.
 	Now  func() time.Time
 	Rand io.Reader
+	// LookupNetIP resolves the nodes' host names, and must return when ctx ends. If nil, the
+	// system's resolver is used.
+	LookupNetIP func(ctx context.Context, network, host string) ([]netip.Addr, error)
 	// SegmentRecords is the number of records in a journal segment, or 0 for the
 	// default. It must be the same on all nodes and must never change.
 	SegmentRecords uint32

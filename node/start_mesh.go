@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
+	"slices"
 	"time"
 
 	"github.com/edgereel/edgereel/consensus"
@@ -32,10 +32,12 @@ func (n *Node) startTransport() error {
 	creds := n.keys.View().Credentials
 	n.policy = access.NewPolicy(n.keys, n.isRaftMember, n.log)
 	n.policy.Verified(creds.Identity(), creds.Leaf())
+	n.resolver = peers.NewResolver(peers.ResolverConfig{Lookup: n.opts.LookupNetIP, Store: n.store, Report: n.tel.Metrics.LookupFailing, Log: n.log})
+	n.onClose("resolver", n.resolver.Close)
 	onBusy := func() { n.tel.Metrics.Limited("new_players") }
 	mesh := transport.EndpointConfig{
 		PacketConn: n.opts.Sockets.Mesh, Credentials: creds, MeshIdleTimeout: n.opts.MeshIdle, MeshKeepAlive: n.opts.MeshIdle / 4, Now: n.now, Logger: n.log,
-		OnRevoked: func() { n.fatal(transport.ErrRevoked) }, Policy: n.policy, OnBusy: onBusy,
+		OnRevoked: func() { n.fatal(transport.ErrRevoked) }, Policy: n.policy, OnBusy: onBusy, LookupHost: n.resolver.LookupHost,
 	}
 	if n.opts.Sockets.Public != nil {
 		mesh.Accept = transport.MeshALPNs()
@@ -139,7 +141,7 @@ func suspect(groups *[]*consensus.Group, node string) {
 
 func (n *Node) startMembership() error {
 	self := n.cfg.Self()
-	advertise, err := peers.AdvertisedAddress(n.ctx, self.Mesh, net.DefaultResolver.LookupNetIP)
+	advertise, err := peers.AdvertisedAddress(n.ctx, self.Mesh, n.resolver.LookupOwn)
 	if err != nil {
 		return err
 	}
@@ -158,7 +160,8 @@ func (n *Node) startMembership() error {
 	book := peers.AddressBook{Store: n.store, Unlisted: n.unlistedVoters}
 	started, err := membership.New(membership.Config{
 		Node: n.cfg.Node, Region: n.cfg.Region, Roles: roles, Mesh: self.Mesh, Public: self.Public, Admin: n.cfg.Addresses.Admin,
-		Build: Build(), Transport: gossip, Join: join, MoreSeeds: book.Seeds, OnChange: n.memberChanged, ProbeInterval: n.opts.MeshIdle / 4, Logger: n.log,
+		Build: Build(), Transport: gossip, Join: join, MoreSeeds: book.Seeds, OnChange: n.memberChanged, ProbeInterval: n.opts.MeshIdle / 4,
+		LookupHost: n.resolver.LookupHost, Logger: n.log,
 	})
 	if err != nil {
 		return fmt.Errorf("start membership: %w", err)
@@ -166,12 +169,45 @@ func (n *Node) startMembership() error {
 	n.onClose("membership", started.Close)
 	n.gossip = started
 	n.runUntilClose("address book", func(ctx context.Context) { book.Run(ctx, started.Members, n.log) })
+	n.runUntilClose("host names", func(ctx context.Context) {
+		n.resolver.Run(ctx, func() (watched, others []string) {
+			return meshAddresses(slices.Concat(join, book.Seeds()), started.Members())
+		})
+	})
 	n.peers = &peers.Client{
 		Node: n.cfg.Node, RPC: n.rpc, Now: n.now, Gossip: n.gossip, MaxVersion: n.hold.MaxVersion, MaxRules: n.hold.MaxRules, MaxTableBytes: n.cfg.Limits.MaxBlobBytes,
 		WrongClock: n.clock.IsWrong, LinkedFor: func(node string) time.Duration { return n.health.LinkedFor(node) },
 	}
 	n.replication = &links.Replication{Up: n.peers.Up, Log: n.log}
 	return nil
+}
+
+func (n *Node) watchMTU(ctx context.Context) {
+	voters := func() (names []string) {
+		for _, voter := range n.currentVoters() {
+			if voter.Node != n.cfg.Node {
+				names = append(names, voter.Node)
+			}
+		}
+		return names
+	}
+	watch := links.MTUWatch{Peers: voters, Probe: n.mesh.DropsFullPackets, Report: n.tel.Metrics.MTUTooSmall, Interval: 5 * n.opts.MeshIdle, Log: n.log}
+	watch.Run(ctx)
+}
+
+// meshAddresses returns the addresses that a node needs to rejoin, and those of the other edges.
+func meshAddresses(seeds []membership.Peer, members []membership.Member) (needed, edges []string) {
+	for _, seed := range seeds {
+		needed = append(needed, seed.Mesh)
+	}
+	for _, m := range members {
+		if m.Self || slices.Contains(m.Roles, string(config.RoleVoter)) {
+			needed = append(needed, m.Mesh)
+		} else {
+			edges = append(edges, m.Mesh)
+		}
+	}
+	return needed, edges
 }
 
 // unlistedVoters returns the hosts of the placement that are not among the peers in node.yaml.
@@ -185,6 +221,7 @@ func (n *Node) unlistedVoters() (nodes []string) {
 }
 
 func (n *Node) memberChanged(e membership.Event) {
+	n.resolver.Meet(e.Member)
 	n.log.Info("member changed", "change", e.Kind, "member", e.Member.Node, "member_region", e.Member.Region, "state", e.Member.State)
 }
 

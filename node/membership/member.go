@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"math/big"
+	"net/netip"
 	"slices"
 	"time"
 )
@@ -41,6 +42,8 @@ type Member struct {
 	Since time.Time
 	// Mesh, Public and Admin are host:port.
 	Mesh, Public, Admin string
+	// IP is the address that the host in Mesh had when the member started.
+	IP netip.Addr
 	// Build is the version of the node's binary.
 	Build string
 	// WithholdsDraws is false up to v0.6.0, which sent the draws digest of every open round. Build

@@ -3,6 +3,7 @@ package membership
 import (
 	"maps"
 	"math"
+	"net/netip"
 	"slices"
 	"sync"
 	"time"
@@ -78,6 +79,8 @@ func (t *table) note(n *memberlist.Node, kind Kind) {
 		t.members[n.Name] = r
 	}
 	r.addr = n.Address()
+	ip, _ := netip.AddrFromSlice(n.Addr)
+	r.member.IP = ip.Unmap()
 	if err == nil {
 		told.fill(&r.member)
 		r.leaving = told.Leaving

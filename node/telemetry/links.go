@@ -11,7 +11,7 @@ import (
 
 // linkMetrics have a series for each connected node.
 type linkMetrics struct {
-	roundTrip, loss, lossy, rate, copies, waiting *prometheus.GaugeVec
+	roundTrip, loss, lossy, rate, copies, waiting, lookups, mtu *prometheus.GaugeVec
 
 	mu    sync.Mutex
 	peers map[string]bool
@@ -25,7 +25,9 @@ func (l *linkMetrics) create() []prometheus.Collector {
 	l.rate = gauge("link_sent_bytes_per_second", "Rate at which this node has sent to a connected node in the last 20 s.", "peer")
 	l.copies = gauge("refused_copy", "1 if this node has refused a second process of a running voter in the last five minutes; absent otherwise.", "peer", "address")
 	l.waiting = gauge("waiting_process", "1 while a process of a voter waits for a peer to admit it; absent otherwise. Both report it, but only the peer knows its address.", "voter", "peer", "address")
-	return []prometheus.Collector{l.roundTrip, l.loss, l.lossy, l.rate, l.copies, l.waiting}
+	l.lookups = gauge("lookup_failing", "1 while DNS lookups of a voter's host name or of this node's own fail; absent otherwise.", "host")
+	l.mtu = gauge("link_mtu_too_small", "1 while the path to a voter carries small packets but drops those of full size; absent otherwise.", "peer")
+	return []prometheus.Collector{l.roundTrip, l.loss, l.lossy, l.rate, l.copies, l.waiting, l.lookups, l.mtu}
 }
 
 // Links sets the figures of this node's links, and removes those of nodes that are not listed.
@@ -53,18 +55,25 @@ func (m *Metrics) Links(links []*edgereelv1.MeshLink) {
 
 // RefusedCopy sets whether a copy of a running voter has recently called from an address.
 func (m *Metrics) RefusedCopy(peer, address string, recent bool) {
-	if recent {
-		m.links.copies.WithLabelValues(peer, address).Set(1)
-	} else {
-		m.links.copies.DeleteLabelValues(peer, address)
-	}
+	raiseIf(recent, m.links.copies, peer, address)
 }
 
 // WaitingProcess sets whether a voter's process at an address waits for a peer to admit it.
 func (m *Metrics) WaitingProcess(voter, peer, address string, waits bool) {
-	if waits {
-		m.links.waiting.WithLabelValues(voter, peer, address).Set(1)
+	raiseIf(waits, m.links.waiting, voter, peer, address)
+}
+
+// LookupFailing sets whether the DNS lookups of a host name fail.
+func (m *Metrics) LookupFailing(host string, failing bool) { raiseIf(failing, m.links.lookups, host) }
+
+// MTUTooSmall sets whether the path to a node drops packets of full size.
+func (m *Metrics) MTUTooSmall(peer string, tooSmall bool) { raiseIf(tooSmall, m.links.mtu, peer) }
+
+// raiseIf sets a series to 1, or removes it.
+func raiseIf(raised bool, g *prometheus.GaugeVec, labels ...string) {
+	if raised {
+		g.WithLabelValues(labels...).Set(1)
 	} else {
-		m.links.waiting.DeleteLabelValues(voter, peer, address)
+		g.DeleteLabelValues(labels...)
 	}
 }

@@ -1,5 +1,5 @@
 // Package links observes a node's traffic to the other nodes: each link's round trip and packet
-// loss, the snapshots that are being sent, and replication that keeps failing.
+// loss, an MTU that is too small, the snapshots that are being sent, and replication that keeps failing.
 package links
 
 import (

@@ -3,6 +3,7 @@ package peers
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
 	"fmt"
 	"net"
 	"net/netip"
@@ -13,10 +14,16 @@ import (
 	"github.com/edgereel/edgereel/node/membership"
 )
 
+// discardPrefix has the addresses at which no host responds (RFC 6666).
+var discardPrefix = netip.MustParsePrefix("100::/64")
+
 // AdvertisedAddress resolves this node's mesh address to the IP address that gossip
 // announces. It skips loopback results unless the name is localhost. Many hosts
 // resolve their own name to loopback, which would make every other node dial itself.
-func AdvertisedAddress(ctx context.Context, mesh string, lookup func(ctx context.Context, network, host string) ([]netip.Addr, error)) (string, error) {
+//
+// If the lookup fails, the result is a unique address at which nothing responds. The other nodes
+// then dial the name, as they do after a move.
+func AdvertisedAddress(ctx context.Context, mesh string, lookup func(ctx context.Context, host string) ([]netip.Addr, error)) (string, error) {
 	host, port, err := net.SplitHostPort(mesh)
 	if err != nil {
 		return "", fmt.Errorf("read this node's mesh address: %w", err)
@@ -24,9 +31,11 @@ func AdvertisedAddress(ctx context.Context, mesh string, lookup func(ctx context
 	if _, err := netip.ParseAddr(host); err == nil {
 		return mesh, nil
 	}
-	found, err := lookup(ctx, "ip", host)
+	found, err := lookup(ctx, host)
 	if err != nil {
-		return "", fmt.Errorf("look up this node's own mesh address %s: %w", mesh, err)
+		ip, digest := discardPrefix.Addr().As16(), sha256.Sum256([]byte(host))
+		copy(ip[8:], digest[:])
+		found = []netip.Addr{netip.AddrFrom16(ip)}
 	}
 	i := slices.IndexFunc(found, func(ip netip.Addr) bool { return host == "localhost" || !ip.IsLoopback() })
 	if i < 0 {

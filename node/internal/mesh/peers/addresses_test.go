@@ -17,7 +17,7 @@ func TestAdvertised(t *testing.T) {
 		"own":         {netip.MustParseAddr("127.0.1.1")},
 		"localhost":   {netip.MustParseAddr("127.0.0.1")},
 	}
-	lookup := func(_ context.Context, _, host string) ([]netip.Addr, error) {
+	lookup := func(_ context.Context, host string) ([]netip.Addr, error) {
 		if hosts[host] == nil {
 			return nil, errors.New("no such host")
 		}
@@ -25,7 +25,7 @@ func TestAdvertised(t *testing.T) {
 	}
 	for mesh, want := range map[string]string{
 		"10.0.1.10:7443": "10.0.1.10:7443", "[2001:db8::1]:7443": "[2001:db8::1]:7443", "eu1.example:7443": "10.0.1.10:7443", "localhost:7443": "127.0.0.1:7443",
-		"own:7443": "/etc/hosts", "none:7443": "no such host",
+		"own:7443": "/etc/hosts", "none:7443": "[100::140b:edbf:9c3f:6d56]:7443",
 	} {
 		got, err := AdvertisedAddress(t.Context(), mesh, lookup)
 		if got != want && (err == nil || !strings.Contains(err.Error(), want)) {
