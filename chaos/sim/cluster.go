@@ -145,6 +145,8 @@ type Cluster struct {
 	trace    *trace.Trace
 	stopped  int // nodes that stopped by themselves, because of their disk
 	added    int // voters that joined after the founding
+	// dnsRefuses and dnsHangs make the nodes' lookups fail.
+	dnsRefuses, dnsHangs atomic.Bool
 	// storm makes all clients send duplicate requests.
 	storm atomic.Bool
 	// forcedGame, if set, is the game that all players must play.
@@ -250,7 +252,7 @@ func (c *Cluster) start(ctx context.Context, m *Member, hasPublicPort bool) erro
 	m.Node, err = node.New(ctx, node.Options{
 		CasinoTransport: toCasino,
 		Config:          m.config, Telemetry: tel, Sockets: sockets, Games: trials.Program(), Gate: &seededGate{push.InProcess{Workers: 1}, c.cfg.Seed},
-		SegmentRecords: c.cfg.SegmentRecords, Now: m.clock.now, MeshIdle: 4 * c.cfg.Heartbeat,
+		SegmentRecords: c.cfg.SegmentRecords, Now: m.clock.now, MeshIdle: 4 * c.cfg.Heartbeat, LookupNetIP: c.lookUp,
 		OnJackpotStep: func(_ context.Context, step string, shard uint32) { c.jackpots.reach(step, shard, dead) },
 		Storage: func(s *storage.Config) {
 			if c.cfg.restoreFrom == nil { // a restore writes its log to real files

@@ -145,7 +145,7 @@ func (c *Cluster) apply(ctx context.Context, f Fault, target int) error {
 		return c.expiry(ctx, f, target)
 	case DeadForwarder:
 		return c.deadForwarder(ctx, f, target)
-	case NewAddress, DeadLink, RouteChange, ClocksBack:
+	case NewAddress, DeadLink, RouteChange, ClocksBack, DNSOutage, SmallerMTU:
 		return c.ordinaryEvents(ctx, f, target)
 	case Far:
 		return c.far(ctx, f, target)

@@ -3,9 +3,11 @@ package sim
 import (
 	"context"
 	"fmt"
+	"net"
 	"net/netip"
 	"os"
 	"path/filepath"
+	"strconv"
 	"time"
 
 	"filippo.io/age"
@@ -46,10 +48,10 @@ func (c *Cluster) layout(ctx context.Context) (err error) {
 		ip := c.addHost(m.Name, m.Region)
 		c.network.SetForwarder(m.Name, simnet.Forwarding)
 		peer := config.Peer{
-			Node: m.Name, Region: m.Region, Mesh: netip.AddrPortFrom(ip, meshPort).String(), Public: netip.AddrPortFrom(ip, publicPort).String(),
+			Node: m.Name, Region: m.Region, Mesh: net.JoinHostPort(m.Name, strconv.Itoa(meshPort)), Public: netip.AddrPortFrom(ip, publicPort).String(),
 		}
 		p.Nodes = append(p.Nodes, provision.Node{Peer: peer, Config: config.Config{
-			Addresses: config.Addresses{Public: peer.Public, Mesh: peer.Mesh, Admin: provision.Loopback + ":9"},
+			Addresses: config.Addresses{Public: peer.Public, Mesh: netip.AddrPortFrom(ip, meshPort).String(), Admin: provision.Loopback + ":9"},
 			Operators: []config.Operator{{ID: operatorName, Jurisdiction: "test"}},
 			Limits:    config.Limits{RTPMargin: "0.1"}, // a wide margin makes release checks fast
 			Browser:   config.Browser{GamesURL: "https://*.games.invalid"},

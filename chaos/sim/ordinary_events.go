@@ -17,13 +17,15 @@ const (
 	longRoute = 600 * time.Millisecond
 	// clockCorrection is the step of ClocksBack.
 	clockCorrection = 5 * time.Minute
+	// smallestMTU is the least that a cluster needs.
+	smallestMTU = 1280
 )
 
-// ordinaryKinds are the events that must stop no call, in the order in which Fault.KeepUnsynced
+// ordinaryKinds are the events that Fault.KeepUnsynced can add to another, in the order in which it
 // numbers them.
 var ordinaryKinds = []Kind{NewAddress, DeadLink, RouteChange, ClocksBack}
 
-// ordinaryEvents injects one or two of the ordinaryKinds, possibly with a region down. A quorum
+// ordinaryEvents injects one or two ordinary events, possibly with a region down. A quorum
 // can talk afterwards, so it checks that every running voter serves every kind of call.
 func (c *Cluster) ordinaryEvents(ctx context.Context, f Fault, target int) error {
 	// The previous fault may have skipped this wait, and left a voter that cannot vote yet.
@@ -34,6 +36,17 @@ func (c *Cluster) ordinaryEvents(ctx context.Context, f Fault, target int) error
 		return err
 	}
 	kinds := slices.Compact([]Kind{f.Kind, ordinaryKinds[int(max(f.KeepUnsynced, 0))%len(ordinaryKinds)]})
+	if f.Kind == SmallerMTU {
+		c.network.SetMTU(smallestMTU)
+		defer c.network.SetMTU(0)
+	}
+	if f.Kind == DNSOutage {
+		heal, err := c.loseDNS(ctx, f.KeepUnsynced/24)
+		defer heal()
+		if err != nil {
+			return err
+		}
+	}
 	// The dead link leads to the region that is lost, because three voters would otherwise have no quorum.
 	peer := c.neighbour(target)
 	if slices.Contains(kinds, DeadLink) {

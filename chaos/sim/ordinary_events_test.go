@@ -3,6 +3,7 @@ package sim_test
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -24,19 +25,21 @@ func TestOrdinaryEvents_StopNoCall(t *testing.T) {
 	passes(t, ordinaryRun(1,
 		sim.Fault{Kind: sim.DeadLink, KeepUnsynced: 3, Shard: 1, Pause: time.Second, Hold: time.Second},
 		sim.Fault{Kind: sim.NewAddress, KeepUnsynced: 2, Persisted: true, Shard: 3, Pause: time.Second, Hold: time.Second},
+		sim.Fault{Kind: sim.DNSOutage, KeepUnsynced: 3*24 + 3, Persisted: true, Shard: 2, Pause: time.Second, Hold: time.Second},
+		sim.Fault{Kind: sim.SmallerMTU, KeepUnsynced: 3, Shard: 2, Pause: time.Second, Hold: time.Second},
 	))
 }
 
-// Any 20 consecutive seeds cover each event and each pair, with and without a region down.
+// Any 36 consecutive seeds cover each event and each pair, with and without a region down.
 func TestLong_OrdinaryEvents(t *testing.T) {
 	tier.Long(t)
 	var cases []sim.Fault
-	for first, kind := range ordinaryKinds {
-		for second := range int64(first + 1) {
+	for first, kind := range slices.Concat(ordinaryKinds, []sim.Kind{sim.DNSOutage, sim.SmallerMTU}) {
+		for second := range int64(min(first+1, len(ordinaryKinds))) {
 			cases = append(cases, sim.Fault{Kind: kind, KeepUnsynced: second}, sim.Fault{Kind: kind, KeepUnsynced: second, Persisted: true})
 		}
 	}
-	for _, seed := range seeds(t, rand.Uint64N(1<<32), 30) {
+	for _, seed := range seeds(t, rand.Uint64N(1<<32), 36) {
 		f, rng := cases[seed%uint64(len(cases))], rand.New(rand.NewPCG(seed, 0))
 		name := fmt.Sprintf("%s,%s,down=%t", f.Kind, ordinaryKinds[f.KeepUnsynced], f.Persisted)
 		f.KeepUnsynced, f.Follower = f.KeepUnsynced+4*rng.Int64N(1024), rng.IntN(3) == 0

@@ -110,7 +110,7 @@ const (
 )
 
 // Ordinary events, during which every running voter must serve every kind of call. Fault.KeepUnsynced
-// modulo 4 adds a second one, in this order. If Fault.Persisted is set, another region is down too.
+// modulo 4 adds one of the first four, in this order. If Fault.Persisted is set, another region is down too.
 const (
 	// NewAddress kills the node, and restarts it on its own disk with another IP address.
 	NewAddress Kind = "new_address"
@@ -120,6 +120,11 @@ const (
 	RouteChange Kind = "route_change"
 	// ClocksBack sets all clocks back by five minutes.
 	ClocksBack Kind = "clocks_back"
+	// DNSOutage makes the nodes' lookups fail or hang, and then interrupts the network or restarts
+	// all nodes. Fault.KeepUnsynced divided by 24 selects among those four cases.
+	DNSOutage Kind = "dns_outage"
+	// SmallerMTU lowers the MTU of all paths to 1,280 bytes, including those of the players.
+	SmallerMTU Kind = "smaller_mtu"
 )
 
 // usualRest is the pause between two faults, on average.

@@ -37,6 +37,8 @@ var table = []Fault{
 	{"new_address", "", []Runner{Whole}, "kills the node and restarts it with another IP address; every voter must serve every call"},
 	{"dead_link", "", []Runner{Whole}, "cuts the link between the node and one peer; every voter must serve every call"},
 	{"route_change", "", []Runner{Whole}, "puts the node 600 ms away from its peers; every voter must serve every call"},
+	{"dns_outage", "", []Runner{Whole}, "makes DNS fail or hang, then interrupts the network or restarts all nodes; every voter must serve every call"},
+	{"smaller_mtu", "", []Runner{Whole}, "lowers the MTU of all paths to 1,280 bytes; every voter must serve every call"},
 	{"clocks_back", "", []Runner{Whole}, "sets all clocks back by five minutes; every voter must serve every call"},
 
 	// Disks.
