@@ -2,6 +2,7 @@ package doctor
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -9,7 +10,8 @@ import (
 // example because of a failed load balancer or a firewall.
 func (c *cluster) addresses() {
 	for _, n := range c.nodes {
-		if peers := c.blockedPeers(n.Name); len(peers) > 0 {
+		peers := slices.DeleteFunc(c.blockedPeers(n.Name), func(peer string) bool { return c.hasPathFault(peer, n.Name) })
+		if len(peers) > 0 {
 			c.fail("node "+n.Name, fmt.Sprintf("it is running and calls other nodes, but %s cannot reach its address", strings.Join(peers, ", ")),
 				"check the load balancer, firewall and DNS name in front of it, for both UDP and TCP; it does not lead while a majority cannot reach it")
 		}

@@ -69,6 +69,9 @@ func (c *cluster) reportLag(node string, l lag) {
 
 // knownCause returns advice about a node's disk and links if their measurements are bad, or "".
 func (c *cluster) knownCause(node string) string {
+	if paths := c.smallMTUs(node); len(paths) > 0 {
+		return "packets of full size do not arrive from " + strings.Join(paths, ", ") + ", so " + raiseMTU
+	}
 	var causes []string
 	for _, n := range c.nodes {
 		if mean, _ := n.Metrics.mean("edgereel_fsync_seconds"); n.Name == node && mean > slowSync {

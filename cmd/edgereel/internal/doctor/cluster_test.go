@@ -43,7 +43,7 @@ type cluster struct {
 	configs         map[string]config.Config
 	running         map[string]*nodes.Node
 	wallets         []string
-	// faults has the keys "silent ADDRESS", "closed ADDRESS", "cut FROM TO", "slow NODE" and "paused NODE".
+	// faults has the keys "silent ADDRESS", "closed ADDRESS", "cut FROM TO", "narrow FROM TO", "dns", "slow NODE" and "paused NODE".
 	faults sync.Map
 	// clockAhead is added to every node's clock, in nanoseconds.
 	clockAhead atomic.Int64
@@ -158,7 +158,13 @@ type faultySocket struct {
 }
 
 func (s faultySocket) WriteTo(packet []byte, to net.Addr) (int, error) {
+	if udp, ok := to.(*net.UDPAddr); ok && udp.IP.String() == namedIP {
+		to = &net.UDPAddr{IP: net.IPv4(127, 0, 0, 1), Port: udp.Port}
+	}
 	if from := s.LocalAddr().String(); s.c.has("silent", from) || s.c.has("silent", to.String()) || s.c.has("cut", from, to.String()) {
+		return len(packet), nil
+	}
+	if len(packet) > 1000 && s.c.has("narrow", s.LocalAddr().String(), to.String()) {
 		return len(packet), nil
 	}
 	return s.PacketConn.WriteTo(packet, to)
@@ -167,7 +173,7 @@ func (s faultySocket) WriteTo(packet []byte, to net.Addr) (int, error) {
 // start starts a node, which exits after a fatal error as its process would.
 func (c *cluster) start(name string) error {
 	n, err := nodes.Launcher{Options: func(o *node.Options) {
-		o.Games, o.NewHost = games.All()[:1], c.newHost
+		o.Games, o.NewHost, o.LookupNetIP = games.All()[:1], c.newHost, c.lookUp
 		o.Now = func() time.Time { return time.Now().Add(time.Duration(c.clockAhead.Load())) }
 		o.FreeBytes = func(string) (free, size uint64, err error) { return 1 << 36, 1 << 37, nil }
 		o.Sockets.Mesh, o.MemoryBytes = faultySocket{o.Sockets.Mesh, c}, c.memoryBytes

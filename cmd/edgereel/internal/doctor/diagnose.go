@@ -32,7 +32,7 @@ func Diagnose(nodes []Node, revoked []string) []finding.Finding {
 		}
 	}
 	for _, look := range []func(){
-		c.access, c.cutOffAreas, c.waitingProcesses, c.silence, c.addresses, c.copies, c.unseenShards, c.certificates, c.keyProviders, c.rotations, c.clocks, c.shardTime, c.disks, c.engines, c.links, c.packetLoss, c.leaders, c.replicas,
+		c.access, c.lookups, c.mtu, c.cutOffAreas, c.waitingProcesses, c.silence, c.addresses, c.copies, c.unseenShards, c.certificates, c.keyProviders, c.rotations, c.clocks, c.shardTime, c.disks, c.engines, c.links, c.packetLoss, c.leaders, c.replicas,
 		c.voters, c.voterLinks, c.nonVoters, c.history, c.proofs, c.rebalance, c.voterCounts, c.regions, c.drained,
 		c.modules, c.games, c.rtpAlarms, c.seamlessWallets, c.builds, c.refusals, c.connectionLimits, c.backup, c.unchecked, c.unjudged,
 	} {
@@ -189,7 +189,11 @@ func (c *cluster) disks() {
 func (c *cluster) links() {
 	for _, n := range c.nodes {
 		for _, m := range n.Status.GetMembers() {
-			if state := m.GetState(); (state == "dead" || state == "suspect") && c.answers(m.GetNode()) && !c.waitsAmong(n.Name, m.GetNode()) && !c.acrossCut(n.Name, m.GetNode()) {
+			if state := m.GetState(); state != "dead" && state != "suspect" {
+				continue
+			}
+			explained := c.waitsAmong(n.Name, m.GetNode()) || c.acrossCut(n.Name, m.GetNode()) || c.hasPathFault(n.Name, m.GetNode())
+			if c.answers(m.GetNode()) && !explained {
 				c.fail("network", fmt.Sprintf("%s cannot reach %s, although it responds to this command", n.Name, m.GetNode()),
 					fmt.Sprintf("allow UDP between them (%s) in both directions; `edgereel node check` tests this from a host", m.GetMeshAddress()))
 			}

@@ -41,7 +41,7 @@ func (c *cluster) voterLinks() {
 	for _, verdict := range c.view.Verdicts() {
 		for _, from := range verdict.GetVoters() {
 			for _, to := range verdict.GetVoters() {
-				if from.GetProblem()+to.GetProblem() == "" && slices.Contains(from.GetUnreached(), to.GetNode()) {
+				if from.GetProblem()+to.GetProblem() == "" && slices.Contains(from.GetUnreached(), to.GetNode()) && !c.hasPathFault(from.GetNode(), to.GetNode()) {
 					broken[from.GetNode()+" cannot call "+to.GetNode()] = true
 				}
 			}

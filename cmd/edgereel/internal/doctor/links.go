@@ -58,7 +58,7 @@ func (c *cluster) lossAt(node string) string {
 }
 
 func (c *cluster) packetLoss() {
-	if loss := c.lossAt(""); loss != "" {
+	if loss := c.lossAt(""); loss != "" && len(c.smallMTUs("")) == 0 {
 		c.warn("network", "links keep losing packets: "+loss, checkLinks)
 	}
 }

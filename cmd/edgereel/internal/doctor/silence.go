@@ -52,7 +52,10 @@ func whySilent(ctx context.Context, address string, roots *x509.CertPool, failed
 	defer cancel()
 	conn, err := sockets.From(ctx).DialContext(ctx, "tcp", address)
 	var timeout net.Error
+	var lookup *net.DNSError
 	switch {
+	case errors.As(err, &lookup):
+		return Silence{Says: "this machine cannot look up its name in DNS: " + lookup.Error(), Do: "check this machine's name servers and that DNS record; the node may be running"}
 	case errors.Is(err, syscall.ECONNREFUSED):
 		return Silence{Says: "its host is up, but no process listens at " + address, Do: "start the node; the end of its log shows why it exited"}
 	case errors.As(err, &timeout) && timeout.Timeout(), errors.Is(err, syscall.EHOSTUNREACH), errors.Is(err, syscall.ENETUNREACH):

@@ -70,7 +70,11 @@ func cause(err error) error {
 
 func peer(seen reach.Peer, p config.Peer, overTCP bool) finding.Finding {
 	f := finding.Finding{Check: "node " + p.Node, State: finding.Failed}
+	var lookup *net.DNSError
 	switch {
+	case seen.To == reach.Closed && errors.As(seen.Err, &lookup):
+		f.Says = fmt.Sprintf("this host cannot look up its name in DNS: %v", lookup)
+		f.Do = "check this host's name servers, that DNS record, and the name in `peers` of node.yaml"
 	case seen.To == reach.Closed && seen.From == reach.Closed:
 		f.Says = fmt.Sprintf("%s does not respond on UDP: %v", p.Mesh, cause(seen.Err))
 		f.Do = "start the node there, or run this check there at the same time; if the node is running, allow UDP through the firewalls"
