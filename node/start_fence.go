@@ -17,7 +17,7 @@ func (n *Node) startFence() error {
 	cfg := fence.Config{
 		Cluster: n.cfg.Cluster, DataDir: n.cfg.Data, RecoveredFrom: n.recovered, Interval: 4 * n.opts.BackupInterval,
 		Mesh: n.rpc, Peers: n.roster.AlivePeers, Metrics: n.tel.Metrics, Log: n.log,
-		Replica: n.comparedReplica, LeaderOf: n.roster.LeaderOf,
+		Replica: n.comparedReplica, LeaderOf: n.roster.LeaderOf, AreaOf: n.areaOfShard, Held: n.heldShards,
 	}
 	if n.cfg.Backup.Enabled() {
 		writer, err := n.openBackup()
@@ -31,6 +31,21 @@ func (n *Node) startFence() error {
 	n.runUntilClose("check for a takeover", n.fence.Run)
 	n.fence.AwaitFirstCheck(n.ctx)
 	return nil
+}
+
+func (n *Node) areaOfShard(shard uint32) string {
+	p := n.placement.Now()
+	if g := p.Group(shard); g != nil {
+		return p.Areas[g.Home]
+	}
+	return ""
+}
+
+func (n *Node) heldShards() (shards []uint32) {
+	for _, r := range n.replicas.All() {
+		shards = append(shards, r.Shard)
+	}
+	return shards
 }
 
 func (n *Node) comparedReplica(group uint32) fence.Replica {

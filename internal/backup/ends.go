@@ -108,13 +108,3 @@ func unlessUnreadable(err error) error {
 	}
 	return err
 }
-
-// BehindAdvice says what to do about a cluster that lacks an end of its backup. growing is true if
-// the backup has been seen to grow since.
-func BehindAdvice(growing bool) string {
-	if growing {
-		return "the backup is still growing, so the real cluster runs elsewhere: stop these copies of its nodes, and do not restore, because a takeover would stop it"
-	}
-	return "if these nodes are copies of a cluster that runs elsewhere, or have the wrong disks, stop them; " +
-		"only if the data is lost, keep the backup, stop the nodes, and run `edgereel backup restore --as takeover`"
-}

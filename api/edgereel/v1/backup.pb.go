@@ -83,13 +83,15 @@ type GetBackupResponse struct {
 	LineageError string `protobuf:"bytes,22,opt,name=lineage_error,json=lineageError,proto3" json:"lineage_error,omitempty"`
 	// The clusters whose backups hold old segments that this backup lacks so far.
 	DependsOn []string `protobuf:"bytes,23,rep,name=depends_on,json=dependsOn,proto3" json:"depends_on,omitempty"`
-	// What this cluster lacks of its own backup, or empty. If it is set, the cluster refuses writes.
+	// What this cluster lacks of its own backup, or empty. If it is set, shards refuse writes.
 	Behind string `protobuf:"bytes,24,opt,name=behind,proto3" json:"behind,omitempty"`
 	// True if the backup is still growing although this cluster is behind it. Another cluster then runs
 	// under this ID, and a takeover would stop that one.
 	GrowingElsewhere bool `protobuf:"varint,25,opt,name=growing_elsewhere,json=growingElsewhere,proto3" json:"growing_elsewhere,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// If behind is set, only the shards of these areas refuse writes. It is empty if all shards do.
+	BehindAreas   []string `protobuf:"bytes,26,rep,name=behind_areas,json=behindAreas,proto3" json:"behind_areas,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *GetBackupResponse) Reset() {
@@ -225,6 +227,13 @@ func (x *GetBackupResponse) GetGrowingElsewhere() bool {
 		return x.GrowingElsewhere
 	}
 	return false
+}
+
+func (x *GetBackupResponse) GetBehindAreas() []string {
+	if x != nil {
+		return x.BehindAreas
+	}
+	return nil
 }
 
 // BackupGroup is the state of one Raft group's backup.
@@ -510,7 +519,7 @@ var File_edgereel_v1_backup_proto protoreflect.FileDescriptor
 const file_edgereel_v1_backup_proto_rawDesc = "" +
 	"\n" +
 	"\x18edgereel/v1/backup.proto\x12\vedgereel.v1\"\x12\n" +
-	"\x10GetBackupRequest\"\xbf\x04\n" +
+	"\x10GetBackupRequest\"\xe2\x04\n" +
 	"\x11GetBackupResponse\x12\x1e\n" +
 	"\n" +
 	"configured\x18\x01 \x01(\bR\n" +
@@ -535,7 +544,8 @@ const file_edgereel_v1_backup_proto_rawDesc = "" +
 	"\n" +
 	"depends_on\x18\x17 \x03(\tR\tdependsOn\x12\x16\n" +
 	"\x06behind\x18\x18 \x01(\tR\x06behind\x12+\n" +
-	"\x11growing_elsewhere\x18\x19 \x01(\bR\x10growingElsewhere\"\x90\x02\n" +
+	"\x11growing_elsewhere\x18\x19 \x01(\bR\x10growingElsewhere\x12!\n" +
+	"\fbehind_areas\x18\x1a \x03(\tR\vbehindAreas\"\x90\x02\n" +
 	"\vBackupGroup\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\rR\x05group\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12(\n" +

@@ -195,7 +195,7 @@ export interface ListTrafficBlocksResponse { blocks: TrafficBlock[] }
 export interface GetBackupRequest {  }
 export interface BackupGroup { group: number; node: string; restorePointMs: string; index: string; seq: string; snapshotMs: string; historyComplete: boolean; lastError: string; progress: string }
 export interface BackupDrill { finishedMs: string; passed: boolean; failure: string; restorePointMs: string; durationMs: string }
-export interface GetBackupResponse { configured: boolean; target: string; signer: string; recipients: string[]; groups: BackupGroup[]; restorePointMs: string; lastDrill: BackupDrill; lastPassedDrill: BackupDrill; nowMs: string; replacedBy: string; successors: string[]; lineageError: string; dependsOn: string[]; behind: string; growingElsewhere: boolean }
+export interface GetBackupResponse { configured: boolean; target: string; signer: string; recipients: string[]; groups: BackupGroup[]; restorePointMs: string; lastDrill: BackupDrill; lastPassedDrill: BackupDrill; nowMs: string; replacedBy: string; successors: string[]; lineageError: string; dependsOn: string[]; behind: string; growingElsewhere: boolean; behindAreas: string[] }
 export interface ListStudiosRequest {  }
 export interface StudioKey { keyId: string; publicKey: string; state: string; reason: string; addedAtMs: string; revokedAtMs: string }
 export interface Studio { studio: string; keys: StudioKey[] }

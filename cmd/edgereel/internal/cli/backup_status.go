@@ -33,6 +33,8 @@ type backupStatusReport struct {
 	ReplacedBy        string              `json:"replaced_by,omitempty"` // the cluster that has taken over
 	Successors        []string            `json:"successors,omitempty"`  // later clusters that were not declared
 	Behind            string              `json:"behind,omitempty"`      // what the cluster lacks of its own backup
+	// BehindAreas lists the areas that refuse writes, unless the whole cluster does.
+	BehindAreas []string `json:"behind_areas,omitempty"`
 	// GrowingElsewhere is true if another cluster still extends the backup that this one is behind.
 	GrowingElsewhere bool `json:"growing_elsewhere,omitempty"`
 	// DependsOn lists the clusters whose backups hold old segments that this one lacks so far.
@@ -88,7 +90,7 @@ func newBackupStatusReport(res *edgereelv1.GetBackupResponse) backupStatusReport
 		LastDrillMS: res.GetLastDrill().GetFinishedMs(), LastPassedDrillMS: res.GetLastPassedDrill().GetFinishedMs(),
 		ReplacedBy: res.GetReplacedBy(), Successors: res.GetSuccessors(), Behind: res.GetBehind(), GrowingElsewhere: res.GetGrowingElsewhere(),
 	}
-	r.DependsOn = res.GetDependsOn()
+	r.DependsOn, r.BehindAreas = res.GetDependsOn(), res.GetBehindAreas()
 	for _, g := range res.GetGroups() {
 		r.Groups = append(r.Groups, backupGroupStatus{g.GetGroup(), g.GetNode(), g.GetRestorePointMs(), g.GetSnapshotMs(), g.GetSeq(), g.GetHistoryComplete(), g.GetLastError()})
 	}
@@ -107,7 +109,8 @@ func (r backupStatusReport) write(out io.Writer, asJSON bool) error {
 	if r.ReplacedBy != "" {
 		fmt.Fprintf(table, "Replaced by\t%s; this cluster refuses writes\n", r.ReplacedBy)
 	} else if r.Behind != "" {
-		fmt.Fprintf(table, "Behind the backup\t%s; this cluster refuses writes\nWhat to do\t%s\n", r.Behind, backup.BehindAdvice(r.GrowingElsewhere))
+		who := backup.Behind{Areas: r.BehindAreas, Growing: r.GrowingElsewhere}
+		fmt.Fprintf(table, "Behind the backup\t%s; %s refuses writes\nWhat to do\t%s\n", r.Behind, who.Subject(), who.Advice())
 	}
 	for _, successor := range r.Successors {
 		fmt.Fprintf(table, "Undeclared successor\t%s; see edgereel backup declare --help\n", successor)

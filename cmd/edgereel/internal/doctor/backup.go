@@ -71,8 +71,8 @@ func reviewBackup(nodes []Node) *backupReview {
 		// The backup's age and the upload errors would suggest that the backup is at fault.
 		if lacks := n.Backup.GetBehind(); lacks != "" {
 			if n.Backup.GetReplacedBy() == "" { // otherwise it has been restored, which reviewLineage reports
-				growing := slices.ContainsFunc(nodes, func(n Node) bool { return n.Backup.GetGrowingElsewhere() })
-				r.problems = append(r.problems, finding.Fail("backup", "this cluster is behind its own backup, so it refuses writes: "+lacks, backup.BehindAdvice(growing)+seeBehind))
+				who := whoIsBehind(nodes)
+				r.problems = append(r.problems, finding.Fail("backup", who.Subject()+" is behind its own backup, so it refuses writes: "+lacks, who.Advice()+seeBehind))
 			}
 			return r
 		}
@@ -104,6 +104,19 @@ func reviewBackup(nodes []Node) *backupReview {
 		r.problems = append(r.problems, finding.Warn("backup", "it is not configured on "+strings.Join(without, ", ")+", so it can stop after a failover", configure))
 	}
 	return r
+}
+
+// whoIsBehind names areas only if no voter has stopped the whole cluster.
+func whoIsBehind(nodes []Node) (who backup.Behind) {
+	whole := false
+	for _, n := range nodes {
+		whole = whole || n.Backup.GetBehind() != "" && len(n.Backup.GetBehindAreas()) == 0
+		who.Areas, who.Growing = append(who.Areas, n.Backup.GetBehindAreas()...), who.Growing || n.Backup.GetGrowingElsewhere()
+	}
+	if who.Areas = slices.Compact(slices.Sorted(slices.Values(who.Areas))); whole {
+		who.Areas = nil
+	}
+	return who
 }
 
 func (r *backupReview) add(node string, view *edgereelv1.GetBackupResponse) {

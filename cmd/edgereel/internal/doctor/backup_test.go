@@ -33,6 +33,7 @@ func TestDiagnose_Backup(t *testing.T) {
 		"an old drill":        {3, func(n *Node) { n.Backup.LastDrill.FinishedMs -= 60 * hourMS }, `^warning: it last passed 62h`, ``},
 		"no response":         {3, func(n *Node) { n.Backup, n.BackupErr = nil, errors.New("timeout") }, `^warning: not checked`, `^$`},
 		"behind its backup":   {1, func(n *Node) { unreadable(n); n.Backup.Behind = "shard 1" }, `^failed: .*behind its own backup.*shard 1\n$`, `^$`},
+		"one area behind":     {2, func(n *Node) { n.Backup.Behind, n.Backup.BehindAreas = "shard 1", []string{"us"} }, `^failed: area us is behind its own backup.*\n$`, `^$`},
 		"behind and replaced": {3, func(n *Node) { n.Backup.Behind, n.Backup.ReplacedBy = "shard 1", "next" }, `^failed: cluster next has taken over.*\n$`, `^$`},
 		"split over the hosts": {3, func(n *Node) {
 			lacking := n.Backup.Groups[map[string]int{"eu": 1}[n.Name]]

@@ -75,14 +75,14 @@ func (f *Fence) isServed(end backup.End) bool {
 }
 
 // Suspect has the group's leader judge an end that the local replica does not continue. It waits
-// briefly for the verdict, and returns an error if the cluster is behind.
+// briefly for the verdict, and returns an error if this node's area is behind.
 func (f *Fence) Suspect(ctx context.Context, end backup.End) error {
 	if f.State().doubtOf(end.Group) == 0 {
 		f.raise(end, suspected)
-		f.await(ctx, func(s State) bool { return s.doubts[end] != suspected })
+		f.await(ctx, func(s State) bool { return f.stopsNode(s) || s.doubts[end] != suspected })
 	}
-	if s := f.State(); s.Behind != "" {
-		return s.uploadErr()
+	if s := f.State(); f.stopsNode(s) {
+		return f.uploadErr(s)
 	}
 	return nil
 }
@@ -143,12 +143,12 @@ func (f *Fence) resolve(ctx context.Context, end backup.End) {
 				}
 				return 0
 			})
-		}
-		switch level := f.State().doubts[end]; {
-		case level == 0:
 			if isOfShard(end) {
 				f.limitHold()
 			}
+		}
+		switch level := f.State().doubts[end]; {
+		case level == 0:
 			return
 		case level == missing && v != undecided:
 			f.spread(ctx, end)

@@ -53,6 +53,10 @@ type Config struct {
 	// Replica returns nil if this node does not hold the group. LeaderOf then gives a hint, or "".
 	Replica  func(group uint32) Replica
 	LeaderOf func(group uint32) string
+	// AreaOf returns the area of a shard's home, or "". Held returns the shards of which this node has
+	// a replica. Both may be nil in a cluster without areas.
+	AreaOf func(group uint32) string
+	Held   func() []uint32
 	// Interval, if not 0, replaces the default time between two reads of the target.
 	Interval time.Duration
 	Mesh     meshcall.Mesh
@@ -66,7 +70,7 @@ type Config struct {
 type State struct {
 	ReplacedBy string
 	Successors []string
-	// Behind says what the cluster lacks of its own backup, or is empty.
+	// Behind says what the cluster, or one of its areas, lacks of its own backup. It is empty otherwise.
 	Behind string
 	// Err is the reason why the last exchange with the target failed.
 	Err error
@@ -230,7 +234,8 @@ func (f *Fence) publish(ctx context.Context) {
 func (f *Fence) report(old, s State) {
 	f.cfg.Metrics.Lineage(s.ReplacedBy != "" || s.Behind != "", len(s.Successors), s.Err != nil)
 	if s.Behind != "" && (old.Behind == "" || s.growing != old.growing) {
-		f.cfg.Log.Error("this cluster is behind its own backup and refuses writes", "reason", s.Behind, "advice", backup.BehindAdvice(s.growing))
+		who := backup.Behind{Areas: f.behindAreas(s), Growing: s.growing}
+		f.cfg.Log.Error(who.Subject()+" is behind its own backup and refuses writes", "reason", s.Behind, "advice", who.Advice())
 	} else if s.Behind == "" && old.Behind != "" {
 		f.cfg.Log.Warn("this cluster is no longer behind its backup")
 	}

@@ -50,9 +50,9 @@ func (s State) awaitsOtherGroups() bool {
 
 // holds reports whether a shard's writes must wait for a verdict. The wait for its own has no limit,
 // because a leader that can commit a write can also reach that verdict.
-func (s State) holds(shard uint32) bool {
+func (f *Fence) holds(s State, shard uint32) bool {
 	for end, level := range s.doubts {
-		if level == awaited && (end.Group == shard || !s.olderPeer && s.awaitsOtherGroups()) {
+		if level == awaited && (end.Group == shard || !s.olderPeer && s.awaitsOtherGroups() && f.concerns(end, shard)) {
 			return true
 		}
 	}
@@ -63,9 +63,9 @@ func (s State) holds(shard uint32) bool {
 // as this node can know. It does not block.
 func (f *Fence) Refusal(shard uint32) error {
 	switch s := f.State(); {
-	case s.Behind != "":
-		return &wallet.Refusal{Effect: wallet.NotAppliedRetryable, Code: leader.CodeClusterReplaced, Detail: s.behindText()}
-	case s.holds(shard):
+	case f.stops(s, shard):
+		return &wallet.Refusal{Effect: wallet.NotAppliedRetryable, Code: leader.CodeClusterReplaced, Detail: f.behindText(s)}
+	case f.holds(s, shard):
 		return &wallet.Refusal{Effect: wallet.NotAppliedRetryable, Code: consensus.CodeNotReady, Detail: errComparing.Error()}
 	}
 	return nil
@@ -76,22 +76,22 @@ func (f *Fence) AwaitVerdicts(ctx context.Context, shard uint32) {
 	if f.State().doubtOf(shard) == 0 { // the shard may have no backup yet
 		f.limitHold()
 	}
-	f.await(ctx, func(s State) bool { return !s.holds(shard) })
+	f.await(ctx, func(s State) bool { return f.stops(s, shard) || !f.holds(s, shard) })
 }
 
 func (f *Fence) await(ctx context.Context, done func(State) bool) {
 	for began := time.Now(); ; {
-		if s := f.State(); s.Behind != "" || done(s) || time.Since(began) >= awaitTimeout || !wait.For(ctx, awaitPoll) {
+		if done(f.State()) || time.Since(began) >= awaitTimeout || !wait.For(ctx, awaitPoll) {
 			return
 		}
 	}
 }
 
 // uploadErr returns the reason why this node must not change the backup, or nil.
-func (s State) uploadErr() error {
+func (f *Fence) uploadErr(s State) error {
 	switch {
-	case s.Behind != "":
-		return fmt.Errorf("%s: %s", s.Behind, s.behindText())
+	case f.stopsNode(s):
+		return fmt.Errorf("%s: %s", s.Behind, f.behindText(s))
 	case s.unread != nil:
 		return s.unread
 	case len(s.doubts) > 0 && s.awaitsOtherGroups():
@@ -101,7 +101,7 @@ func (s State) uploadErr() error {
 }
 
 // Guard returns a store that changes nothing before the cluster has been compared with its backup,
-// or while it is behind.
+// or while this node's area is behind.
 func (f *Fence) Guard(store objectstore.Store) objectstore.Store { return guarded{store, f} }
 
 type guarded struct {
@@ -111,8 +111,8 @@ type guarded struct {
 }
 
 func (g guarded) allow(ctx context.Context) error {
-	g.fence.await(ctx, func(s State) bool { return s.uploadErr() == nil })
-	return g.fence.State().uploadErr()
+	g.fence.await(ctx, func(s State) bool { return g.fence.stopsNode(s) || g.fence.uploadErr(s) == nil })
+	return g.fence.uploadErr(g.fence.State())
 }
 
 func (g guarded) Put(ctx context.Context, name string, r io.Reader) error {

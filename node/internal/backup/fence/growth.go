@@ -11,8 +11,8 @@ import (
 // growthLasts is longer than an idle cluster takes to commit and upload a clock reading.
 const growthLasts = 3 * time.Minute
 
-// watchGrowth tells a cluster that has lost data from a copy of one that still runs. A cluster that
-// is behind uploads nothing, so any growth is another one's. No two clocks are compared.
+// watchGrowth tells a cluster that has lost data from a copy of one that still runs. A shard that
+// is stopped uploads nothing, so its growth is another cluster's. No two clocks are compared.
 func (f *Fence) watchGrowth(ctx context.Context) {
 	var known map[backup.End]bool
 	var grew time.Time
@@ -23,7 +23,7 @@ func (f *Fence) watchGrowth(ctx context.Context) {
 			continue // an outage says nothing about the other cluster
 		} else {
 			for end := range ends {
-				if known != nil && !known[end] {
+				if known != nil && !known[end] && f.stops(f.State(), end.Group) {
 					grew = time.Now()
 				}
 			}
@@ -45,6 +45,7 @@ func (f *Fence) currentEnds(ctx context.Context) (map[backup.End]bool, error) {
 }
 
 // behindText is the text of a refused write or upload.
-func (s State) behindText() string {
-	return "this cluster is read-only, because it is behind its own backup; " + backup.BehindAdvice(s.growing)
+func (f *Fence) behindText(s State) string {
+	who := backup.Behind{Areas: f.behindAreas(s), Growing: s.growing}
+	return who.Subject() + " is read-only, because it is behind its own backup; " + who.Advice()
 }

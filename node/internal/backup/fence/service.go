@@ -22,7 +22,7 @@ func (s Service) GetBackup(ctx context.Context, req *edgereelv1.GetBackupRequest
 	}
 	state := s.Fence.State()
 	res.ReplacedBy, res.Successors, res.Behind = state.ReplacedBy, state.Successors, state.Behind
-	res.GrowingElsewhere = state.Behind != "" && state.growing
+	res.GrowingElsewhere, res.BehindAreas = state.Behind != "" && state.growing, s.Fence.behindAreas(state)
 	if state.Err != nil {
 		res.LineageError = state.Err.Error()
 	}
