@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/edgereel/edgereel/internal/util/zstdblock"
 )
@@ -67,4 +68,22 @@ func (p packedEvents) unpack(index int) ([]Event, error) {
 		return nil, fmt.Errorf("chunk %d of the audit log: %w", index, err)
 	}
 	return events, nil
+}
+
+// storedLog returns the audit log in a form that every voter can read.
+func (s *State) storedLog() (packed []packedEvents, rest []Event) {
+	if s.rules < roomRules {
+		return nil, slices.Collect(s.Events(0))
+	}
+	return s.log.full, s.log.tail
+}
+
+func (s *State) restoreLog(packed []packedEvents, rest []Event) error {
+	for index, chunk := range packed {
+		if _, err := chunk.unpack(index); err != nil {
+			return err
+		}
+	}
+	s.log = auditLog{full: packed}.with(rest...)
+	return nil
 }

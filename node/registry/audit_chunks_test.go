@@ -1,6 +1,7 @@
 package registry
 
 import (
+	"bytes"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -57,5 +58,41 @@ func TestUnpack_RefusesAMalformedChunk(t *testing.T) {
 		if _, err := chunk.unpack(0); err == nil {
 			t.Errorf("%s: no error", name)
 		}
+	}
+}
+
+func TestSnapshot_PacksTheAuditLogOnceEveryVoterReadsThat(t *testing.T) {
+	want := signIns(2*chunkEvents + 5)
+	for rules, packed := range map[int]bool{roomRules - 1: false, roomRules: true} {
+		s := NewState()
+		s.rules, s.log = rules, auditLog{}.with(want...)
+		b, err := s.Snapshot()
+		if err != nil || bytes.Contains(b, []byte("packed_log")) != packed || packed && len(b) > 40*len(want) {
+			t.Fatalf("rules %d: %d bytes, %v", rules, len(b), err)
+		}
+		restored, err := Restore(b)
+		if err != nil || !slices.Equal(slices.Collect(restored.Events(0)), want) {
+			t.Fatalf("rules %d: the restored events differ: %v", rules, err)
+		}
+		if _, err := Restore(bytes.Replace(b, []byte(`"packed_log":["`), []byte(`"packed_log":["AAAA`), 1)); (err != nil) != packed {
+			t.Errorf("rules %d: a malformed chunk gives %v", rules, err)
+		}
+	}
+}
+
+// BenchmarkAuditLog has a million sign-ins.
+func BenchmarkAuditLog(b *testing.B) {
+	s := NewState()
+	s.log = auditLog{}.with(signIns(1_000_000)...)
+	for _, s.rules = range []int{roomRules - 1, roomRules} {
+		b.Run(fmt.Sprint("snapshot and restore under rules ", s.rules), func(b *testing.B) {
+			for b.Loop() {
+				encoded, err := s.Snapshot()
+				if _, failed := Restore(encoded); err != nil || failed != nil {
+					b.Fatal(err, failed)
+				}
+				b.ReportMetric(float64(len(encoded)), "snapshot-bytes")
+			}
+		})
 	}
 }

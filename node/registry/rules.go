@@ -39,6 +39,7 @@ import (
 // was compared with, and require a new review once that has changed. A placement can have areas.
 //
 // Rules 8 replaced the limits that all studios or operators shared by limits for each of them.
+// Snapshots have the audit log in compressed chunks.
 const (
 	firstRules    = 1
 	actorRules    = 3

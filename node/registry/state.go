@@ -284,15 +284,19 @@ type document struct {
 	Languages languageFiles `json:"languages,omitzero"`
 	// KeepsSecondCaps requires rules 7.
 	KeepsSecondCaps bool `json:"keeps_second_caps,omitempty"`
+	// PackedLog holds the events before Log. It requires rules 8.
+	PackedLog []packedEvents `json:"packed_log,omitempty"`
 }
 
-// Snapshot encodes the state. Equal states produce identical bytes.
+// Snapshot encodes the state. Equal states produce identical bytes, unless different builds have
+// compressed their audit logs.
 func (s *State) Snapshot() ([]byte, error) {
 	doc := document{Version: docVersion, Seq: s.seq, AtMS: s.atMS, Studios: s.Studios(), Games: s.Games(), Recent: s.recent, Trust: s.trust, Placement: s.placement}
 	if s.rules > firstRules {
 		doc.Version, doc.Rules = min(s.rules, newestDoc), s.rules
 	}
-	doc.Log, doc.ByToken, doc.Operators = slices.Collect(s.Events(0)), s.byToken, s.encodeOperators()
+	doc.PackedLog, doc.Log = s.storedLog()
+	doc.ByToken, doc.Operators = s.byToken, s.encodeOperators()
 	doc.Reservations, doc.Pots, doc.KeepsFirstDraws, doc.KeepsFirstCaps = s.reservations, s.pots, s.keepsFirstDraws, s.keepsFirstCaps
 	doc.Languages, doc.KeepsSecondCaps = s.languages, s.keepsSecondCaps
 	b, err := json.Marshal(doc)
@@ -358,10 +362,10 @@ func Restore(b []byte) (*State, error) {
 	s := NewState()
 	s.rules, s.seq, s.atMS, s.recent = max(doc.Rules, firstRules), doc.Seq, doc.AtMS, doc.Recent
 	s.restoredSeq = doc.Seq
-	s.trust, s.log, s.byToken = doc.Trust, s.log.with(doc.Log...), doc.ByToken
+	s.trust, s.byToken = doc.Trust, doc.ByToken
 	s.placement, s.reservations, s.pots, s.keepsFirstDraws, s.keepsFirstCaps = doc.Placement, doc.Reservations, doc.Pots, doc.KeepsFirstDraws, doc.KeepsFirstCaps
 	s.languages, s.keepsSecondCaps = doc.Languages, doc.KeepsSecondCaps
-	if err := cmp.Or(s.restoreOperators(doc.Operators), s.languages.check()); err != nil {
+	if err := cmp.Or(s.restoreLog(doc.PackedLog, doc.Log), s.restoreOperators(doc.Operators), s.languages.check()); err != nil {
 		return nil, fmt.Errorf("read registry: %w", err)
 	}
 	s.noteLanguages(slices.Collect(maps.Keys(s.languages.ByOperator))...)
