@@ -122,8 +122,8 @@ func (c *casinoSearch) inJournal(res *edgereelv1.LookUpTransactionResponse, last
 			break
 		}
 	}
-	res.State, res.Meaning = c.absent()
-	return nil
+	res.State, res.Meaning, err = c.withoutRound(seq, res.GetPosition().GetShardSeq())
+	return err
 }
 
 // start returns the journal sequence of the first record to search, or 0 if the wallet has none.
@@ -179,14 +179,4 @@ func (c *casinoSearch) describe(res *edgereelv1.LookUpTransactionResponse, r *wa
 	}
 	res.Transaction, err = lineOf(rec)
 	return err
-}
-
-// absent describes an id that none of the wallet's records has. Their links skip the bets that were
-// not played, and the cancellations of those.
-func (c *casinoSearch) absent() (edgereelv1.TransactionState, string) {
-	const noRound = "This wallet has no round with that id. "
-	if c.item.Kind == wallet.ItemCancel {
-		return stateUnknown, noRound + "The bet may have been cancelled, but only `edgereel operator reconcile` finds a cancellation that has left the outbox."
-	}
-	return stateNeverSeen, noRound + "If the casino has booked it for this player, the bet was cancelled or a restore has undone the round: `edgereel operator reconcile` tells which."
 }

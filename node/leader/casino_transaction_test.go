@@ -1,6 +1,7 @@
 package leader_test
 
 import (
+	"encoding/json"
 	"net/http"
 	"strings"
 	"testing"
@@ -62,9 +63,29 @@ func TestLookUpTransaction_FollowsABetThatIsCancelled(t *testing.T) {
 		synctest.Wait()
 		p.lookUp(t, round+"-bet", "", "CANCELLED", "has not acknowledged")
 		p.lookUp(t, round+"-cancel", "", "APPLIED", "has not acknowledged")
-		p.lookUp(t, strings.Repeat("5f", 16)+"-cancel", "", "UNKNOWN", "reconcile")
+		c.on(func(w http.ResponseWriter, _ *http.Request, _ string) bool {
+			return json.NewEncoder(w).Encode(pam.Response{Status: pam.StatusError, Error: &pam.ErrorDetail{Code: pam.AlreadyCancelled}}) == nil
+		})
+		<-time.After(time.Minute)
+		if items := p.outbox(t); len(items) > 0 {
+			t.Fatalf("the outbox still has %v", items)
+		}
+		p.lookUp(t, round+"-bet", "", "CANCELLED", "has acknowledged")
+		p.lookUp(t, round, "", "CANCELLED", "has acknowledged")
+		p.lookUp(t, round+"-cancel", "", "APPLIED", "has acknowledged")
+		c.player(t, casinoFundsMinor).lookUp(t, round+"-bet", "", "NEVER_SEEN", "no round")
+		p.lookUp(t, strings.Repeat("5f", 16)+"-cancel", "", "NEVER_SEEN", "no round")
+
+		p.restart(func(cfg *leader.Config) { cfg.Journal = unscannable{cfg.Journal} })
+		p.lookUp(t, round+"-bet", "", "UNKNOWN", "cancelled bet")
+		p.lookUp(t, round+"-win", "", "NEVER_SEEN", "no round")
 	})
 }
+
+// unscannable is a journal whose archive is unavailable for a scan.
+type unscannable struct{ leader.Journal }
+
+func (unscannable) Scan(_, _ uint64, _ func(storage.Record) error) error { return storage.ErrArchived }
 
 func TestLookUpTransaction_SaysNeverSeenOnlyAfterTheLastRecord(t *testing.T) {
 	withCasino(t, func(t *testing.T, c *casinoBench) {
