@@ -5,9 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"os"
 	"strings"
 
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/internal/casino/pam"
 	"github.com/edgereel/edgereel/internal/casino/walletcheck"
 	"github.com/edgereel/edgereel/node/config"
@@ -23,6 +25,7 @@ type OwnWallet struct {
 	Player     string `help:"Id of a test player in that wallet." placeholder:"ID"`
 	Token      string `help:"The test player's token for that wallet." placeholder:"TOKEN"`
 	Currency   string `help:"Currency of the test player's account (default EUR)." placeholder:"CODE"`
+	Decimals   *uint8 `help:"Decimals of that currency, if it is not in ISO 4217." placeholder:"N"`
 	CAFile     string `name:"ca-file" help:"File with the CAs that may sign that wallet's certificate (default: the system's)." placeholder:"FILE" type:"path"`
 	Provider   string `help:"Name by which that wallet knows you (default edgereel)." placeholder:"NAME"`
 	PromoTypes bool   `help:"Send free rounds to that wallet as promo_types in node.yaml does."`
@@ -31,7 +34,7 @@ type OwnWallet struct {
 // CheckWallet returns an error if the flags that describe a wallet are incomplete or invalid.
 func (o *Options) CheckWallet() error {
 	w := &o.Wallet
-	_, badCurrency := walletcheck.Currency(w.player().currency, nil)
+	_, badCurrency := walletcheck.Currency(w.player().currency, w.Decimals)
 	switch {
 	case *w == OwnWallet{}:
 		return nil
@@ -39,8 +42,10 @@ func (o *Options) CheckWallet() error {
 		return errors.New("--seamless uses the sandbox, so omit it to use your own wallet")
 	case w.URL == "" || w.KeyFile == "" || w.Player == "" || w.Token == "":
 		return errors.New("your own wallet needs --wallet-url, --wallet-key-file, --wallet-player and --wallet-token")
+	case badCurrency != nil && w.Decimals == nil:
+		return errors.New("--wallet-currency is not an ISO 4217 code: check it, or pass --wallet-decimals")
 	case badCurrency != nil:
-		return errors.New("--wallet-currency must be an ISO 4217 code")
+		return fmt.Errorf("--wallet-currency and --wallet-decimals: %w", badCurrency)
 	}
 	if err := pam.CheckURL(w.URL); err != nil {
 		return fmt.Errorf("--wallet-url %w", err)
@@ -50,6 +55,18 @@ func (o *Options) CheckWallet() error {
 
 func (w *OwnWallet) player() demoPlayer {
 	return demoPlayer{id: w.Player, region: sites[0].region, currency: cmp.Or(strings.ToUpper(w.Currency), currency), casinoToken: w.Token}
+}
+
+// addedCurrency returns the test player's currency if a brand has to add it, and otherwise nil.
+func (w *OwnWallet) addedCurrency() *edgereelv1.BrandCurrency {
+	code := w.player().currency
+	if _, notISO := walletcheck.Currency(code, nil); notISO == nil || w.Decimals == nil {
+		return nil
+	}
+	const maxStakeUnits = 10_000 // as in EUR
+	return &edgereelv1.BrandCurrency{
+		Currency: code, Exponent: new(uint32(*w.Decimals)), MinStakeMinor: 1, MaxStakeMinor: maxStakeUnits * int64(math.Pow10(int(*w.Decimals))),
+	}
 }
 
 // settings returns the nodes' seamless_wallets. It first reads the player's balance, because a

@@ -128,6 +128,24 @@ func (c *cluster) createSeamlessBrand(ctx context.Context, issuer token.Issuer) 
 	if err != nil {
 		return fmt.Errorf("create the brand %s: %w", c.brand(), err)
 	}
+	return c.addWalletCurrency(ctx, admin, brands)
+}
+
+// addWalletCurrency keeps the stakes of a currency that an earlier run has added.
+func (c *cluster) addWalletCurrency(ctx context.Context, admin *client.Operator, brands []*edgereelv1.Brand) error {
+	added := c.o.Wallet.addedCurrency()
+	isAdded := func(own *edgereelv1.BrandCurrency) bool {
+		return own.GetCurrency() == added.GetCurrency() && own.GetExponent() == added.GetExponent()
+	}
+	hasIt := func(b *edgereelv1.Brand) bool {
+		return b.GetOperator() == c.brand() && slices.ContainsFunc(b.GetCurrencies(), isAdded)
+	}
+	if added == nil || slices.ContainsFunc(brands, hasIt) {
+		return nil
+	}
+	if _, err := admin.SetBrand(ctx, &edgereelv1.SetBrandRequest{Operator: c.brand(), Currencies: []*edgereelv1.BrandCurrency{added}, Reason: "edgereel dev"}); err != nil {
+		return fmt.Errorf("add %s to the brand %s: %w", added.GetCurrency(), c.brand(), err)
+	}
 	return nil
 }
 

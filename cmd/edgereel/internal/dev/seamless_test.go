@@ -8,9 +8,9 @@ import (
 	"testing"
 
 	"github.com/edgereel/edgereel/chaos/load"
-	"github.com/edgereel/edgereel/internal/casino/sandbox"
 	"github.com/edgereel/edgereel/internal/chaos/testcasino"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/wallet"
 )
 
 // playFive runs a cluster for five rounds, and returns the balance that it has checked after them.
@@ -48,7 +48,7 @@ func TestRun_SeamlessSurvivesARestart(t *testing.T) {
 
 func TestRun_OwnWallet(t *testing.T) {
 	tier.CI(t)
-	casino, err := testcasino.Start(t.TempDir(), func(wallet http.Handler) http.Handler { return wallet })
+	casino, err := testcasino.Start(t.TempDir(), func(server http.Handler) http.Handler { return server })
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -58,11 +58,18 @@ func TestRun_OwnWallet(t *testing.T) {
 	if o.CheckWallet() == nil {
 		t.Error("a wallet without a token is accepted")
 	}
-	o.Wallet.Token = "wrong"
+	o.Wallet.Token, o.Wallet.Currency = "wrong", "usdt"
+	if err := o.CheckWallet(); err == nil || !strings.Contains(err.Error(), "--wallet-decimals") {
+		t.Errorf("USDT without its decimals gives %v", err)
+	}
+	o.Wallet.Decimals = new(uint8(6))
+	if err := o.CheckWallet(); err != nil {
+		t.Error(err)
+	}
 	if err := Run(t.Context(), o); err == nil || !strings.Contains(err.Error(), "PAM_ERR_SESSION_NOT_FOUND") {
 		t.Errorf("a wrong token gives %v", err)
 	}
-	o.Wallet.Token = casino.Login(casino.Deposit("test-1", sandbox.Euro(), 7000), "today")
+	o.Wallet.Token = casino.Login(casino.Deposit("test-1", wallet.Currency{Code: "USDT", Exponent: 6}, 7000), "today")
 	if want, got := playFive(t, o, 7000), casino.BalanceMinor(o.Wallet.Token); got != want {
 		t.Errorf("the casino has %d, want %d", got, want)
 	}
