@@ -77,7 +77,7 @@ func TestReference_TypeScript(t *testing.T) {
 		service := file.Services().Get(0)
 		for i := range service.Methods().Len() {
 			m := service.Methods().Get(i)
-			if m.Name() == "Launch" { // only an operator's server calls it
+			if m.Name() == "Launch" || m.Name() == "LinkRound" { // only an operator's server calls them
 				continue
 			}
 			types += fmt.Sprintf("  %s: { request: %s; response: %s };\n", m.Name(), ts.add(m.Input()), ts.add(m.Output()))

@@ -12,6 +12,11 @@ func (o *Operator) Launch(ctx context.Context, request *edgereelv1.LaunchRequest
 	return invoke(ctx, &o.handle, operation{kind: "launch", chained: true}, (*node).Launch, request)
 }
 
+// LinkRound returns the URL of a page that shows one round for 15 minutes.
+func (o *Operator) LinkRound(ctx context.Context, request *edgereelv1.LinkRoundRequest) (*edgereelv1.LinkRoundResponse, error) {
+	return invoke(ctx, &o.handle, operation{kind: "link round"}, (*node).LinkRound, request)
+}
+
 // Redeem exchanges the code in a launch URL for a player's token. key is a random, secret
 // idempotency key of 16 to 64 bytes. Reuse it when retrying a call whose outcome is unknown.
 func (c *Client) Redeem(ctx context.Context, code, key string) (*edgereelv1.GameAccess, error) {

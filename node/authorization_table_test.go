@@ -27,6 +27,9 @@ var permissions = map[string]struct{ allowed, request string }{
 	"LaunchService/Redeem": {"launch-code", ``},
 	"LaunchService/Renew":  {"player other-player", ``},
 
+	"LaunchService/LinkRound":      {owningOperator, `"round":"$wallet-9"`},
+	"LaunchService/GetLinkedRound": {"round-link", ``},
+
 	"OperatorService/OpenWallet":        {anyOperator, `"player":"new","currency":"EUR","home_region":"eu-west"`},
 	"OperatorService/GetWallet":         {owningOperator, `"wallet":"$wallet"`},
 	"OperatorService/Deposit":           {owningOperator, `"wallet":"$wallet","transaction_id":"d","amount_minor":1,"currency":"EUR"`},
@@ -167,7 +170,7 @@ var narrowRoles = map[string]string{
 
 const (
 	anyNarrowRole     = "Login ListGames GetBrand ListBrands ListJackpots"
-	readingPlayers    = "OperatorService/GetWallet LookUpTransaction GetStatement ListOpenRounds ListFreeRounds ListBlocks ListTransactions ListRounds GetRound ListOutbox CheckPlayers"
+	readingPlayers    = "OperatorService/GetWallet LookUpTransaction GetStatement ListOpenRounds ListFreeRounds ListBlocks ListTransactions ListRounds GetRound ListOutbox CheckPlayers LinkRound"
 	protectingPlayers = "BlockPlayer UnblockPlayer FreezeRound SetLimits SignOut MatchPlayers"
 )
 

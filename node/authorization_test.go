@@ -18,6 +18,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
+	"github.com/edgereel/edgereel/api/token"
 	"github.com/edgereel/edgereel/internal/casino/signing"
 	"github.com/edgereel/edgereel/internal/testkit/loopback"
 	"github.com/edgereel/edgereel/internal/testkit/poll"
@@ -102,10 +103,10 @@ func TestAuthorization(t *testing.T) {
 
 func (c *cluster) publicCallers(t *testing.T, ann, bob player) map[string]publicCaller {
 	t.Helper()
-	text := func(token string, err error) string {
+	text := func(issued string, err error) string {
 		t.Helper()
 		must(t, err)
-		return token
+		return issued
 	}
 	issuer, past, forger := c.issuer(t, cluster1, 0), c.issuer(t, cluster1, -2*time.Hour), c.issuer(t, cluster1, 0)
 	forger.Key = newSigningKey(t)
@@ -143,6 +144,7 @@ func (c *cluster) publicCallers(t *testing.T, ann, bob player) map[string]public
 		"studio":          {holder("north", "studio"), nil, "wrong_role"},
 		"admin":           {holder("sre", "admin"), nil, "wrong_role"},
 		"launch-code":     {holder("acme", "launch"), nil, "wrong_role"},
+		"round-link":      {text(issuer.RoundLinkBy(token.Claims{Operator: "acme"}, token.RoundLink{Round: ann.wallet + "-9"}, time.Hour)), nil, "wrong_role"},
 		"invited":         {holder("absent", "join"), nil, "wrong_role"},
 	}
 	for role := range narrowRoles {

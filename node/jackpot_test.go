@@ -362,8 +362,10 @@ func TestJackpot_HugePrizeInARoundOfSeveralSteps(t *testing.T) {
 			if round := p.read().GetSessions()[0].GetOpenRound(); round.GetJackpot().GetPrizeMinor() != prizeMinor || round.GetJackpotPending() {
 				c.Fatalf("the open round is {%v}", round)
 			}
+			played := []*edgereelv1.PlayResponse{res}
 			for !refund && res.GetRoundOpen() {
 				res = p.wins(&edgereelv1.PlayRequest{Wallet: p.wallet, Session: p.session, Step: res.GetStep() + 1, Action: uint32(bits.TrailingZeros32(res.GetNextActions()))}, prizeMinor)
+				played = append(played, res)
 			}
 			wantMinor, ops := res.GetRoundWinMinor()-costMinor, c.operates("acme")
 			if refund {
@@ -381,6 +383,12 @@ func TestJackpot_HugePrizeInARoundOfSeveralSteps(t *testing.T) {
 			}
 			if statement.GetClosingMinor() != startingMinor+wantMinor || wonMinor != wantMinor || paidMinor != wantMinor {
 				c.Errorf("the statement is {%v}, want a gain of %d", statement, wantMinor)
+			}
+			link, err := c.issuer(c.T, cluster1, 0).RoundLinkBy(token.Claims{Operator: "acme"}, token.RoundLink{Round: res.GetRound()}, time.Minute)
+			must(c.T, err)
+			linked := retried(c.T, edgereelv1connect.NewLaunchServiceClient(c.publicClient(c.via, link)).GetLinkedRound, &edgereelv1.GetLinkedRoundRequest{})
+			if expectSteps(c.T, linked, played...); linked.GetEnding().GetPaidMinor() != wantMinor+costMinor || (linked.GetEnding().GetResolution() == "refund") != refund {
+				c.Errorf("the round's link ends with {%v}", linked.GetEnding())
 			}
 		}
 	})

@@ -47,6 +47,8 @@ func TestLaunch(t *testing.T) {
 		loopback.Step(t, "bound to the game", c.testBinding)
 		loopback.Step(t, "rules and history", c.testRulesAndHistory)
 		loopback.Step(t, "proofs", c.testProofs)
+		loopback.Step(t, "round links", c.testRoundLinks)
+		loopback.Step(t, "a linked round's steps", c.testLinkedSteps)
 		loopback.Step(t, "lifetimes", c.testLifetimes)
 		loopback.Step(t, "revocation", c.testRevocation)
 		loopback.Step(t, "limits follow the player", c.testLimitsFollowThePlayer)

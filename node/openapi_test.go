@@ -36,7 +36,8 @@ func (c *cluster) testOpenAPI(t *testing.T) {
 	succeeded := 0
 	for i, procedure := range api.Procedures() {
 		forPlayers := slices.Contains(procedure.Roles, token.RolePlayer)
-		public := forPlayers || slices.Contains(procedure.Roles, token.RoleOperator) || slices.Contains(procedure.Roles, token.RoleLaunch)
+		forPages := slices.Contains(procedure.Roles, token.RoleLaunch) || slices.Contains(procedure.Roles, token.RoleRoundLink)
+		public := forPlayers || forPages || slices.Contains(procedure.Roles, token.RoleOperator)
 		if documented := doc.At("paths", procedure.Path) != nil; documented != public {
 			t.Errorf("%s: documented %t, want %t; run tools/generate.sh", procedure.Path, documented, public)
 		}

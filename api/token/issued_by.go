@@ -5,11 +5,15 @@ import (
 	"time"
 )
 
-// issuedBy identifies the token that requested a player's token.
+// issuedBy identifies the token that requested a player's token or a round link.
 type issuedBy struct {
 	Subject string `json:"subject,omitempty"`
 	Number  uint64 `json:"number,omitempty"`
 	Cluster bool   `json:"cluster,omitempty"`
+}
+
+func issuedByOf(by *Claims) *issuedBy {
+	return &issuedBy{Subject: by.Subject, Number: by.Generation, Cluster: by.Tenant() == TenantCluster}
 }
 
 // PlayerBy is like [Issuer.PlayerOf], but the token is revoked together with by.
@@ -24,7 +28,7 @@ func (i Issuer) SeamlessPlayerBy(by Claims, player, wallet string, generation ui
 	}
 	return i.issue(privateClaims{
 		Operator: by.Operator, Player: player, Wallet: wallet, Roles: []string{RolePlayer}, Generation: generation, Casino: sealedCasinoToken,
-		By: &issuedBy{Subject: by.Subject, Number: by.Generation, Cluster: by.Tenant() == TenantCluster},
+		By: issuedByOf(&by),
 	}, ttl)
 }
 

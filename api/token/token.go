@@ -76,6 +76,8 @@ const (
 	RoleJoin = "join"
 	// RoleLaunch is the role of a launch code, which can only be redeemed.
 	RoleLaunch = "launch"
+	// RoleRoundLink may read the round that [Claims.RoundLink] names. It grants nothing in v0.7.0 or older.
+	RoleRoundLink = "round-link"
 )
 
 // Claims holds the contents of a verified token. Player and Wallet are empty in an
@@ -99,9 +101,11 @@ type Claims struct {
 	PaymentDigest string
 	// Launch is set in a launch code, and in a player's token that is bound to one game.
 	Launch *Launch
+	// RoundLink is set in a token from [Issuer.RoundLinkBy].
+	RoundLink *RoundLink
 	// Limited is set if [Issuer.Brand] has limited the token's roles. See [Claims.Tenant].
 	Limited bool
-	// IssuedBy is set in a token from [Issuer.PlayerBy]. It serves only to check revocation.
+	// IssuedBy is set in a token from [Issuer.PlayerBy] or [Issuer.RoundLinkBy]. It serves only to check revocation.
 	IssuedBy *Claims
 	// SealedCasinoToken is the encrypted token with which a seamless wallet's bets are sent.
 	SealedCasinoToken []byte
@@ -121,10 +125,17 @@ type privateClaims struct {
 	Personal *personalClaims `json:"personal,omitempty"`
 	// Launch is set if Roles is only roleLaunched.
 	Launch *Launch `json:"launch,omitempty"`
+	// RoundLink is set if Roles is only RoleRoundLink.
+	RoundLink *RoundLink `json:"round_link,omitempty"`
 	// Limited is set if Roles is only roleLimited.
 	Limited limitedRoles `json:"limited,omitempty"`
 	By      *issuedBy    `json:"by,omitempty"`
 	Casino  []byte       `json:"casino,omitempty"`
+}
+
+// addTo adds the claims that belong to one kind of token.
+func (p *privateClaims) addTo(claims *Claims) error {
+	return cmp.Or(p.Personal.addTo(claims), p.Launch.addTo(claims), p.Limited.addTo(claims), p.RoundLink.addTo(claims))
 }
 
 // Issuer signs tokens. All fields but Now and Backdate are required.
@@ -274,7 +285,7 @@ func (v Verifier) accept(private privateClaims, public jwt.Claims, keyID string)
 
 		SealedCasinoToken: private.Casino,
 	}
-	if err := cmp.Or(private.Personal.addTo(&claims), private.Launch.addTo(&claims), private.Limited.addTo(&claims)); err != nil {
+	if err := private.addTo(&claims); err != nil {
 		return Claims{}, err
 	}
 	now := clock(v.Now)
@@ -300,7 +311,7 @@ func Peek(text string) (Claims, error) {
 		return Claims{}, ErrMalformed
 	}
 	claims := Claims{Operator: private.Operator, Player: private.Player, Wallet: private.Wallet, Roles: private.Roles, Expires: public.Expiry.Time()}
-	if err := cmp.Or(private.Personal.addTo(&claims), private.Launch.addTo(&claims), private.Limited.addTo(&claims)); err != nil {
+	if err := private.addTo(&claims); err != nil {
 		return Claims{}, err
 	}
 	return claims, nil

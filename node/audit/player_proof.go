@@ -18,11 +18,16 @@ const playerActor = "player"
 // round must be of that game. It never includes a seed that a restore revealed (PROTOCOL 47).
 func (s *Service) ProveToPlayer(ctx context.Context, ref wallet.Ref, game string, minSeq uint64) (string, error) {
 	text, err := s.proveToPlayer(ctx, ref, game, minSeq)
-	if code := api.DetailOf(err).GetCode(); code == "archived" || code == "journal_corrupt" || errors.Is(err, tree.ErrNotReady) {
-		// These errors can name files and the archive's location.
+	if namesFiles(err) {
 		return "", api.Refuse("unavailable", "this node cannot prove round %s now", ref)
 	}
 	return text, err
+}
+
+// namesFiles reports whether an error can name files or the archive's location.
+func namesFiles(err error) bool {
+	code := api.DetailOf(err).GetCode()
+	return code == "archived" || code == "journal_corrupt" || errors.Is(err, tree.ErrNotReady)
 }
 
 func (s *Service) proveToPlayer(ctx context.Context, ref wallet.Ref, game string, minSeq uint64) (string, error) {

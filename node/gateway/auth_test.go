@@ -51,7 +51,7 @@ func TestAuthorize_EveryProcedure(t *testing.T) {
 			t.Errorf("%s by nobody: %s", p.Path, text)
 		}
 		tokens := map[string]string{token.RolePlayer: d.player(t)}
-		for _, role := range append(gateway.AllRoles(), token.RoleJoin, token.RoleLaunch) {
+		for _, role := range append(gateway.AllRoles(), token.RoleJoin, token.RoleLaunch, token.RoleRoundLink) {
 			text, err := d.issuer.Operator("acme", []string{role}, time.Hour)
 			if err != nil {
 				t.Fatal(err)

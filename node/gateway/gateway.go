@@ -28,6 +28,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edgereel/edgereel/api"
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/api/token"
 	"github.com/edgereel/edgereel/internal/casino/signing"
@@ -138,6 +139,8 @@ type Config struct {
 	// ProveRound returns a player's proof of a round, from a replica that has reached minSeq.
 	// game is the only game that the player's token allows, or "". ProveRound may be nil.
 	ProveRound func(ctx context.Context, round wallet.Ref, game string, minSeq uint64) (string, error)
+	// ShowRound returns a page of a round for its link, from a replica that has reached minSeq. It may be nil.
+	ShowRound func(ctx context.Context, round wallet.Ref, cursor string, minSeq uint64) (*edgereelv1.GetLinkedRoundResponse, error)
 	// PageURL returns the page that plays a module. If it is nil, games cannot be launched.
 	PageURL func(operator, game, moduleDigest string) string
 	// Revision returns the live revision of a module's release, or "". It may be nil.

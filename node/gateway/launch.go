@@ -119,20 +119,26 @@ func parseLaunch(req *edgereelv1.LaunchRequest) (token.Launch, error) {
 		return launch, invalid("lobby_url and cashier_url may have at most %d bytes together", maxURLBytes)
 	case !isOptionalWebURL(req.GetCashierUrl()):
 		return launch, invalid("cashier_url must be a complete http or https URL")
-	case len(req.GetLanguage()) > maxLanguageBytes:
-		return launch, invalid("language may have at most %d bytes", maxLanguageBytes)
 	}
 	if !isOptionalWebURL(req.GetLobbyUrl()) {
 		return launch, invalid("lobby_url must be a complete http or https URL")
 	}
-	tag, err := language.Raw.Parse(cmp.Or(req.GetLanguage(), "en"))
-	if err != nil {
-		return launch, invalid("language %q is not a tag such as en or pt-BR", req.GetLanguage())
-	}
-	if launch.Language = tag.String(); isDemoLaunch(req) {
+	tag, err := parseLanguage(req.GetLanguage())
+	if launch.Language = tag; isDemoLaunch(req) {
 		launch.DemoCurrency = req.GetCurrency()
 	}
-	return launch, nil
+	return launch, err
+}
+
+func parseLanguage(text string) (string, error) {
+	if len(text) > maxLanguageBytes {
+		return "", invalid("language may have at most %d bytes", maxLanguageBytes)
+	}
+	tag, err := language.Raw.Parse(cmp.Or(text, "en"))
+	if err != nil {
+		return "", invalid("language %q is not a tag such as en or pt-BR", text)
+	}
+	return tag.String(), nil
 }
 
 func isOptionalWebURL(text string) bool {

@@ -143,8 +143,12 @@ func (a *admission) call() traffic.Call {
 	if tenant := claims.Tenant(); tenant != token.TenantBrand && !claims.HasRole(token.RoleOperator) {
 		operator += "\t" + string(tenant) // a brand may have the same name
 	}
+	player := claims.Player
+	if link := claims.RoundLink; link != nil {
+		player = "\t" + link.Round // a link is limited like a player, but apart from the round's own
+	}
 	return traffic.Call{
-		Operator: operator, Player: claims.Player, Wallet: claims.Wallet, Subject: claims.Subject, Address: a.address,
+		Operator: operator, Player: player, Wallet: claims.Wallet, Subject: claims.Subject, Address: a.address,
 		Login: a.procedure.Path == edgereelv1connect.TrustServiceLoginProcedure, Costly: a.procedure.Has(api.Costly), Urgent: urgent(a.procedure),
 	}
 }

@@ -230,7 +230,7 @@ func lineOf(rec *wallet.Record) (*edgereelv1.StatementLine, error) {
 	money := amounts.Of(op, r)
 	l := &edgereelv1.StatementLine{
 		AmountMinor: money.PaymentMinor, CostMinor: money.StakeMinor, WinMinor: money.StepWinMinor, PaidMinor: money.PaidMinor,
-		GrantId: money.GrantID, FreeStakeMinor: money.FreeStakeMinor, CappedMinor: money.CappedMinor, Resolution: resolutionOf(op, money),
+		GrantId: money.GrantID, FreeStakeMinor: money.FreeStakeMinor, CappedMinor: money.CappedMinor, Resolution: money.Resolution(op),
 		WalletSeq: r.WalletSeq, TimeMs: r.TimeMS, Kind: r.Kind.String(), ChangeMinor: r.BalanceMinor - r.BalanceBeforeMinor, BalanceMinor: r.BalanceMinor,
 		HeldMinor: r.HeldMinor, DebtMinor: r.DebtMinor, Game: r.Game, Step: r.Step, ShardSeq: r.Seq, ShardHash: r.Hash.String(),
 		CarryChangeFraction: money.CarryChangeFraction, CasinoRound: casinoRound(r.Casino.Bet), CasinoBalanceMinor: r.Casino.BalanceMinor,
@@ -275,17 +275,4 @@ func lineOf(rec *wallet.Record) (*edgereelv1.StatementLine, error) {
 	from := wallet.MetaOf(op)
 	l.Actor, l.PersonVerified = from.Holder(), l.GetPersonVerified() || from.RequestedBy(l.GetPerson())
 	return l, nil
-}
-
-// resolutionOf returns how an operation ended a round without its player, or "".
-func resolutionOf(op wallet.Op, money amounts.Amounts) string {
-	switch play, isPlay := op.(*wallet.Play); {
-	case !money.EndsRound, op.Kind() == wallet.KindPayJackpot, isPlay && play.Person == "":
-		return ""
-	case isPlay:
-		return "play_on"
-	case money.Refunded:
-		return "refund"
-	}
-	return "pay_win_so_far"
 }

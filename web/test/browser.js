@@ -22,7 +22,7 @@ export const startBrowser = (options) =>
     args: [
       "--disable-gpu",
       "--no-proxy-server",
-      "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
+      "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1, EXCLUDE *.localhost",
       `--ignore-certificate-errors-spki-list=${EDGEREEL_TRUSTED_KEYS}`,
     ],
     ...options,
@@ -44,8 +44,8 @@ export async function operate(procedure, request, token = demo.token) {
   }
 }
 
-/** A new tab. The test fails if it logs an error, but for the browser's own lines about refused or lost requests. */
-export async function tab(t, { bonusPlaysOn = false, ...options } = {}) {
+/** A new tab. The test fails if it logs an error, but for `expected` ones and the browser's own about failed requests. */
+export async function tab(t, { bonusPlaysOn = false, expected, ...options } = {}) {
   const context = await browser.newContext({
     viewport: { width: 1280, height: 800 },
     timezoneId: "Asia/Kolkata",
@@ -58,14 +58,14 @@ export async function tab(t, { bonusPlaysOn = false, ...options } = {}) {
   const page = await context.newPage();
   const errors = [];
   page.on("pageerror", (error) => errors.push(error.stack));
-  page.on(
-    "request",
-    (request) => new URL(request.url().replace(/^blob:/, "")).hostname !== "127.0.0.1" && errors.push(request.url()),
-  );
+  page.on("request", (request) => {
+    const { hostname } = new URL(request.url().replace(/^blob:/, ""));
+    if (hostname !== "127.0.0.1" && !hostname.endsWith(".localhost")) errors.push(request.url());
+  });
   page.on("console", (line) => {
     const network =
       line.location().url.includes("/edgereel.v1.") || line.text().startsWith("Failed to establish a connection");
-    if (line.type() === "error" && !network) errors.push(line.text());
+    if (line.type() === "error" && !network && !expected?.test(line.text())) errors.push(line.text());
   });
   t.after(async () => {
     await context.close();

@@ -177,7 +177,7 @@ test("a player lists their rounds, and watches a bonus of an earlier session", a
   await reloadWith(device, "Back to the game");
   assert.equal(await player.rounds(), 10);
 
-  await device.evaluate("sessionStorage.withoutReplayMode = true");
+  await device.evaluate('name = "withoutReplayMode"');
   await chooseBonus();
   await sees(device, "This round cannot be shown again.");
   await reloadWith(device, "Back to the game", device.getByRole("dialog"));

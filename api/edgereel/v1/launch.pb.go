@@ -510,11 +510,523 @@ func (x *GameAccess) GetRevision() string {
 	return ""
 }
 
+type LinkRoundRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The round's id. LookUpTransaction finds it by an id that a seamless wallet's casino was sent.
+	Round string `protobuf:"bytes,1,opt,name=round,proto3" json:"round,omitempty"`
+	// A BCP 47 language tag, such as "pt-BR". The default is "en".
+	Language      string `protobuf:"bytes,2,opt,name=language,proto3" json:"language,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LinkRoundRequest) Reset() {
+	*x = LinkRoundRequest{}
+	mi := &file_edgereel_v1_launch_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LinkRoundRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LinkRoundRequest) ProtoMessage() {}
+
+func (x *LinkRoundRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_launch_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LinkRoundRequest.ProtoReflect.Descriptor instead.
+func (*LinkRoundRequest) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_launch_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *LinkRoundRequest) GetRound() string {
+	if x != nil {
+		return x.Round
+	}
+	return ""
+}
+
+func (x *LinkRoundRequest) GetLanguage() string {
+	if x != nil {
+		return x.Language
+	}
+	return ""
+}
+
+type LinkRoundResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Its fragment is "round=" followed by a token. It can be opened any number of times.
+	Url           string `protobuf:"bytes,1,opt,name=url,proto3" json:"url,omitempty"`
+	ExpiresAtMs   int64  `protobuf:"varint,2,opt,name=expires_at_ms,json=expiresAtMs,proto3" json:"expires_at_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LinkRoundResponse) Reset() {
+	*x = LinkRoundResponse{}
+	mi := &file_edgereel_v1_launch_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LinkRoundResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LinkRoundResponse) ProtoMessage() {}
+
+func (x *LinkRoundResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_launch_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LinkRoundResponse.ProtoReflect.Descriptor instead.
+func (*LinkRoundResponse) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_launch_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *LinkRoundResponse) GetUrl() string {
+	if x != nil {
+		return x.Url
+	}
+	return ""
+}
+
+func (x *LinkRoundResponse) GetExpiresAtMs() int64 {
+	if x != nil {
+		return x.ExpiresAtMs
+	}
+	return 0
+}
+
+type GetLinkedRoundRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The next_cursor of the previous page.
+	Cursor        string `protobuf:"bytes,1,opt,name=cursor,proto3" json:"cursor,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetLinkedRoundRequest) Reset() {
+	*x = GetLinkedRoundRequest{}
+	mi := &file_edgereel_v1_launch_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetLinkedRoundRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetLinkedRoundRequest) ProtoMessage() {}
+
+func (x *GetLinkedRoundRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_launch_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetLinkedRoundRequest.ProtoReflect.Descriptor instead.
+func (*GetLinkedRoundRequest) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_launch_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *GetLinkedRoundRequest) GetCursor() string {
+	if x != nil {
+		return x.Cursor
+	}
+	return ""
+}
+
+// GetLinkedRoundResponse has only what the round's player was sent, and no balance or seed.
+type GetLinkedRoundResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Round string                 `protobuf:"bytes,1,opt,name=round,proto3" json:"round,omitempty"`
+	// The id by which the casino knows the round, if the wallet is seamless.
+	CasinoRound  string `protobuf:"bytes,2,opt,name=casino_round,json=casinoRound,proto3" json:"casino_round,omitempty"`
+	Game         string `protobuf:"bytes,3,opt,name=game,proto3" json:"game,omitempty"`
+	ModuleDigest string `protobuf:"bytes,4,opt,name=module_digest,json=moduleDigest,proto3" json:"module_digest,omitempty"`
+	Currency     string `protobuf:"bytes,5,opt,name=currency,proto3" json:"currency,omitempty"`
+	Exponent     uint32 `protobuf:"varint,6,opt,name=exponent,proto3" json:"exponent,omitempty"`
+	// When the bet was placed.
+	TimeMs     int64  `protobuf:"varint,7,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
+	Mode       string `protobuf:"bytes,8,opt,name=mode,proto3" json:"mode,omitempty"`
+	StakeMinor int64  `protobuf:"varint,9,opt,name=stake_minor,json=stakeMinor,proto3" json:"stake_minor,omitempty"`
+	// What the player paid, or the operator if the round is free.
+	CostMinor int64 `protobuf:"varint,10,opt,name=cost_minor,json=costMinor,proto3" json:"cost_minor,omitempty"`
+	Free      bool  `protobuf:"varint,11,opt,name=free,proto3" json:"free,omitempty"`
+	// A page can be empty without being the last one.
+	Steps []*LinkedStep `protobuf:"bytes,12,rep,name=steps,proto3" json:"steps,omitempty"`
+	// Set on the last page, unless the round is open.
+	Ending *RoundEnding `protobuf:"bytes,13,opt,name=ending,proto3" json:"ending,omitempty"`
+	// Empty on the last page.
+	NextCursor string `protobuf:"bytes,14,opt,name=next_cursor,json=nextCursor,proto3" json:"next_cursor,omitempty"`
+	// The link's language, and on the first page the operator's texts for it, as in GetRulesResponse.
+	Language      string   `protobuf:"bytes,15,opt,name=language,proto3" json:"language,omitempty"`
+	LanguageFiles []string `protobuf:"bytes,16,rep,name=language_files,json=languageFiles,proto3" json:"language_files,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetLinkedRoundResponse) Reset() {
+	*x = GetLinkedRoundResponse{}
+	mi := &file_edgereel_v1_launch_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetLinkedRoundResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetLinkedRoundResponse) ProtoMessage() {}
+
+func (x *GetLinkedRoundResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_launch_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetLinkedRoundResponse.ProtoReflect.Descriptor instead.
+func (*GetLinkedRoundResponse) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_launch_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *GetLinkedRoundResponse) GetRound() string {
+	if x != nil {
+		return x.Round
+	}
+	return ""
+}
+
+func (x *GetLinkedRoundResponse) GetCasinoRound() string {
+	if x != nil {
+		return x.CasinoRound
+	}
+	return ""
+}
+
+func (x *GetLinkedRoundResponse) GetGame() string {
+	if x != nil {
+		return x.Game
+	}
+	return ""
+}
+
+func (x *GetLinkedRoundResponse) GetModuleDigest() string {
+	if x != nil {
+		return x.ModuleDigest
+	}
+	return ""
+}
+
+func (x *GetLinkedRoundResponse) GetCurrency() string {
+	if x != nil {
+		return x.Currency
+	}
+	return ""
+}
+
+func (x *GetLinkedRoundResponse) GetExponent() uint32 {
+	if x != nil {
+		return x.Exponent
+	}
+	return 0
+}
+
+func (x *GetLinkedRoundResponse) GetTimeMs() int64 {
+	if x != nil {
+		return x.TimeMs
+	}
+	return 0
+}
+
+func (x *GetLinkedRoundResponse) GetMode() string {
+	if x != nil {
+		return x.Mode
+	}
+	return ""
+}
+
+func (x *GetLinkedRoundResponse) GetStakeMinor() int64 {
+	if x != nil {
+		return x.StakeMinor
+	}
+	return 0
+}
+
+func (x *GetLinkedRoundResponse) GetCostMinor() int64 {
+	if x != nil {
+		return x.CostMinor
+	}
+	return 0
+}
+
+func (x *GetLinkedRoundResponse) GetFree() bool {
+	if x != nil {
+		return x.Free
+	}
+	return false
+}
+
+func (x *GetLinkedRoundResponse) GetSteps() []*LinkedStep {
+	if x != nil {
+		return x.Steps
+	}
+	return nil
+}
+
+func (x *GetLinkedRoundResponse) GetEnding() *RoundEnding {
+	if x != nil {
+		return x.Ending
+	}
+	return nil
+}
+
+func (x *GetLinkedRoundResponse) GetNextCursor() string {
+	if x != nil {
+		return x.NextCursor
+	}
+	return ""
+}
+
+func (x *GetLinkedRoundResponse) GetLanguage() string {
+	if x != nil {
+		return x.Language
+	}
+	return ""
+}
+
+func (x *GetLinkedRoundResponse) GetLanguageFiles() []string {
+	if x != nil {
+		return x.LanguageFiles
+	}
+	return nil
+}
+
+// LinkedStep has the fields of PlayResponse that show a step.
+type LinkedStep struct {
+	state            protoimpl.MessageState `protogen:"open.v1"`
+	TimeMs           int64                  `protobuf:"varint,1,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
+	Presentation     []byte                 `protobuf:"bytes,2,opt,name=presentation,proto3" json:"presentation,omitempty"`
+	WinMinor         int64                  `protobuf:"varint,3,opt,name=win_minor,json=winMinor,proto3" json:"win_minor,omitempty"`
+	RoundWinMinor    int64                  `protobuf:"varint,4,opt,name=round_win_minor,json=roundWinMinor,proto3" json:"round_win_minor,omitempty"`
+	RoundWinFraction int64                  `protobuf:"varint,5,opt,name=round_win_fraction,json=roundWinFraction,proto3" json:"round_win_fraction,omitempty"`
+	CarriedMinor     int64                  `protobuf:"varint,6,opt,name=carried_minor,json=carriedMinor,proto3" json:"carried_minor,omitempty"`
+	UnitStake        int64                  `protobuf:"varint,7,opt,name=unit_stake,json=unitStake,proto3" json:"unit_stake,omitempty"`
+	RoundOpen        bool                   `protobuf:"varint,8,opt,name=round_open,json=roundOpen,proto3" json:"round_open,omitempty"`
+	Jackpot          *JackpotPrize          `protobuf:"bytes,9,opt,name=jackpot,proto3" json:"jackpot,omitempty"`
+	// What a free round has won beyond its grant's maximum win.
+	RoundCappedMinor int64 `protobuf:"varint,10,opt,name=round_capped_minor,json=roundCappedMinor,proto3" json:"round_capped_minor,omitempty"`
+	// Whether the game failed in this step.
+	Incident      bool `protobuf:"varint,11,opt,name=incident,proto3" json:"incident,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LinkedStep) Reset() {
+	*x = LinkedStep{}
+	mi := &file_edgereel_v1_launch_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LinkedStep) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LinkedStep) ProtoMessage() {}
+
+func (x *LinkedStep) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_launch_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LinkedStep.ProtoReflect.Descriptor instead.
+func (*LinkedStep) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_launch_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *LinkedStep) GetTimeMs() int64 {
+	if x != nil {
+		return x.TimeMs
+	}
+	return 0
+}
+
+func (x *LinkedStep) GetPresentation() []byte {
+	if x != nil {
+		return x.Presentation
+	}
+	return nil
+}
+
+func (x *LinkedStep) GetWinMinor() int64 {
+	if x != nil {
+		return x.WinMinor
+	}
+	return 0
+}
+
+func (x *LinkedStep) GetRoundWinMinor() int64 {
+	if x != nil {
+		return x.RoundWinMinor
+	}
+	return 0
+}
+
+func (x *LinkedStep) GetRoundWinFraction() int64 {
+	if x != nil {
+		return x.RoundWinFraction
+	}
+	return 0
+}
+
+func (x *LinkedStep) GetCarriedMinor() int64 {
+	if x != nil {
+		return x.CarriedMinor
+	}
+	return 0
+}
+
+func (x *LinkedStep) GetUnitStake() int64 {
+	if x != nil {
+		return x.UnitStake
+	}
+	return 0
+}
+
+func (x *LinkedStep) GetRoundOpen() bool {
+	if x != nil {
+		return x.RoundOpen
+	}
+	return false
+}
+
+func (x *LinkedStep) GetJackpot() *JackpotPrize {
+	if x != nil {
+		return x.Jackpot
+	}
+	return nil
+}
+
+func (x *LinkedStep) GetRoundCappedMinor() int64 {
+	if x != nil {
+		return x.RoundCappedMinor
+	}
+	return 0
+}
+
+func (x *LinkedStep) GetIncident() bool {
+	if x != nil {
+		return x.Incident
+	}
+	return false
+}
+
+type RoundEnding struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	TimeMs int64                  `protobuf:"varint,1,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
+	// As in PlayerRound.
+	PaidMinor     int64  `protobuf:"varint,2,opt,name=paid_minor,json=paidMinor,proto3" json:"paid_minor,omitempty"`
+	Resolution    string `protobuf:"bytes,3,opt,name=resolution,proto3" json:"resolution,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RoundEnding) Reset() {
+	*x = RoundEnding{}
+	mi := &file_edgereel_v1_launch_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RoundEnding) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RoundEnding) ProtoMessage() {}
+
+func (x *RoundEnding) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_launch_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RoundEnding.ProtoReflect.Descriptor instead.
+func (*RoundEnding) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_launch_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *RoundEnding) GetTimeMs() int64 {
+	if x != nil {
+		return x.TimeMs
+	}
+	return 0
+}
+
+func (x *RoundEnding) GetPaidMinor() int64 {
+	if x != nil {
+		return x.PaidMinor
+	}
+	return 0
+}
+
+func (x *RoundEnding) GetResolution() string {
+	if x != nil {
+		return x.Resolution
+	}
+	return ""
+}
+
 var File_edgereel_v1_launch_proto protoreflect.FileDescriptor
 
 const file_edgereel_v1_launch_proto_rawDesc = "" +
 	"\n" +
-	"\x18edgereel/v1/launch.proto\x12\vedgereel.v1\"\xaa\x02\n" +
+	"\x18edgereel/v1/launch.proto\x12\vedgereel.v1\x1a\x19edgereel/v1/jackpot.proto\"\xaa\x02\n" +
 	"\rLaunchRequest\x12\x16\n" +
 	"\x06player\x18\x01 \x01(\tR\x06player\x12\x1a\n" +
 	"\bcurrency\x18\x02 \x01(\tR\bcurrency\x12\x12\n" +
@@ -556,11 +1068,65 @@ const file_edgereel_v1_launch_proto_rawDesc = "" +
 	" \x01(\tR\fmoduleDigest\x12\x1f\n" +
 	"\vcashier_url\x18\v \x01(\tR\n" +
 	"cashierUrl\x12\x1a\n" +
-	"\brevision\x18\f \x01(\tR\brevision2\xd5\x01\n" +
+	"\brevision\x18\f \x01(\tR\brevision\"D\n" +
+	"\x10LinkRoundRequest\x12\x14\n" +
+	"\x05round\x18\x01 \x01(\tR\x05round\x12\x1a\n" +
+	"\blanguage\x18\x02 \x01(\tR\blanguage\"I\n" +
+	"\x11LinkRoundResponse\x12\x10\n" +
+	"\x03url\x18\x01 \x01(\tR\x03url\x12\"\n" +
+	"\rexpires_at_ms\x18\x02 \x01(\x03R\vexpiresAtMs\"/\n" +
+	"\x15GetLinkedRoundRequest\x12\x16\n" +
+	"\x06cursor\x18\x01 \x01(\tR\x06cursor\"\x88\x04\n" +
+	"\x16GetLinkedRoundResponse\x12\x14\n" +
+	"\x05round\x18\x01 \x01(\tR\x05round\x12!\n" +
+	"\fcasino_round\x18\x02 \x01(\tR\vcasinoRound\x12\x12\n" +
+	"\x04game\x18\x03 \x01(\tR\x04game\x12#\n" +
+	"\rmodule_digest\x18\x04 \x01(\tR\fmoduleDigest\x12\x1a\n" +
+	"\bcurrency\x18\x05 \x01(\tR\bcurrency\x12\x1a\n" +
+	"\bexponent\x18\x06 \x01(\rR\bexponent\x12\x17\n" +
+	"\atime_ms\x18\a \x01(\x03R\x06timeMs\x12\x12\n" +
+	"\x04mode\x18\b \x01(\tR\x04mode\x12\x1f\n" +
+	"\vstake_minor\x18\t \x01(\x03R\n" +
+	"stakeMinor\x12\x1d\n" +
+	"\n" +
+	"cost_minor\x18\n" +
+	" \x01(\x03R\tcostMinor\x12\x12\n" +
+	"\x04free\x18\v \x01(\bR\x04free\x12-\n" +
+	"\x05steps\x18\f \x03(\v2\x17.edgereel.v1.LinkedStepR\x05steps\x120\n" +
+	"\x06ending\x18\r \x01(\v2\x18.edgereel.v1.RoundEndingR\x06ending\x12\x1f\n" +
+	"\vnext_cursor\x18\x0e \x01(\tR\n" +
+	"nextCursor\x12\x1a\n" +
+	"\blanguage\x18\x0f \x01(\tR\blanguage\x12%\n" +
+	"\x0elanguage_files\x18\x10 \x03(\tR\rlanguageFiles\"\x9e\x03\n" +
+	"\n" +
+	"LinkedStep\x12\x17\n" +
+	"\atime_ms\x18\x01 \x01(\x03R\x06timeMs\x12\"\n" +
+	"\fpresentation\x18\x02 \x01(\fR\fpresentation\x12\x1b\n" +
+	"\twin_minor\x18\x03 \x01(\x03R\bwinMinor\x12&\n" +
+	"\x0fround_win_minor\x18\x04 \x01(\x03R\rroundWinMinor\x12,\n" +
+	"\x12round_win_fraction\x18\x05 \x01(\x03R\x10roundWinFraction\x12#\n" +
+	"\rcarried_minor\x18\x06 \x01(\x03R\fcarriedMinor\x12\x1d\n" +
+	"\n" +
+	"unit_stake\x18\a \x01(\x03R\tunitStake\x12\x1d\n" +
+	"\n" +
+	"round_open\x18\b \x01(\bR\troundOpen\x123\n" +
+	"\ajackpot\x18\t \x01(\v2\x19.edgereel.v1.JackpotPrizeR\ajackpot\x12,\n" +
+	"\x12round_capped_minor\x18\n" +
+	" \x01(\x03R\x10roundCappedMinor\x12\x1a\n" +
+	"\bincident\x18\v \x01(\bR\bincident\"e\n" +
+	"\vRoundEnding\x12\x17\n" +
+	"\atime_ms\x18\x01 \x01(\x03R\x06timeMs\x12\x1d\n" +
+	"\n" +
+	"paid_minor\x18\x02 \x01(\x03R\tpaidMinor\x12\x1e\n" +
+	"\n" +
+	"resolution\x18\x03 \x01(\tR\n" +
+	"resolution2\xfc\x02\n" +
 	"\rLaunchService\x12A\n" +
 	"\x06Launch\x12\x1a.edgereel.v1.LaunchRequest\x1a\x1b.edgereel.v1.LaunchResponse\x12A\n" +
 	"\x06Redeem\x12\x1a.edgereel.v1.RedeemRequest\x1a\x1b.edgereel.v1.RedeemResponse\x12>\n" +
-	"\x05Renew\x12\x19.edgereel.v1.RenewRequest\x1a\x1a.edgereel.v1.RenewResponseB9Z7github.com/edgereel/edgereel/api/edgereel/v1;edgereelv1b\x06proto3"
+	"\x05Renew\x12\x19.edgereel.v1.RenewRequest\x1a\x1a.edgereel.v1.RenewResponse\x12J\n" +
+	"\tLinkRound\x12\x1d.edgereel.v1.LinkRoundRequest\x1a\x1e.edgereel.v1.LinkRoundResponse\x12Y\n" +
+	"\x0eGetLinkedRound\x12\".edgereel.v1.GetLinkedRoundRequest\x1a#.edgereel.v1.GetLinkedRoundResponseB9Z7github.com/edgereel/edgereel/api/edgereel/v1;edgereelv1b\x06proto3"
 
 var (
 	file_edgereel_v1_launch_proto_rawDescOnce sync.Once
@@ -574,30 +1140,44 @@ func file_edgereel_v1_launch_proto_rawDescGZIP() []byte {
 	return file_edgereel_v1_launch_proto_rawDescData
 }
 
-var file_edgereel_v1_launch_proto_msgTypes = make([]protoimpl.MessageInfo, 7)
+var file_edgereel_v1_launch_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
 var file_edgereel_v1_launch_proto_goTypes = []any{
-	(*LaunchRequest)(nil),  // 0: edgereel.v1.LaunchRequest
-	(*LaunchResponse)(nil), // 1: edgereel.v1.LaunchResponse
-	(*RedeemRequest)(nil),  // 2: edgereel.v1.RedeemRequest
-	(*RedeemResponse)(nil), // 3: edgereel.v1.RedeemResponse
-	(*RenewRequest)(nil),   // 4: edgereel.v1.RenewRequest
-	(*RenewResponse)(nil),  // 5: edgereel.v1.RenewResponse
-	(*GameAccess)(nil),     // 6: edgereel.v1.GameAccess
+	(*LaunchRequest)(nil),          // 0: edgereel.v1.LaunchRequest
+	(*LaunchResponse)(nil),         // 1: edgereel.v1.LaunchResponse
+	(*RedeemRequest)(nil),          // 2: edgereel.v1.RedeemRequest
+	(*RedeemResponse)(nil),         // 3: edgereel.v1.RedeemResponse
+	(*RenewRequest)(nil),           // 4: edgereel.v1.RenewRequest
+	(*RenewResponse)(nil),          // 5: edgereel.v1.RenewResponse
+	(*GameAccess)(nil),             // 6: edgereel.v1.GameAccess
+	(*LinkRoundRequest)(nil),       // 7: edgereel.v1.LinkRoundRequest
+	(*LinkRoundResponse)(nil),      // 8: edgereel.v1.LinkRoundResponse
+	(*GetLinkedRoundRequest)(nil),  // 9: edgereel.v1.GetLinkedRoundRequest
+	(*GetLinkedRoundResponse)(nil), // 10: edgereel.v1.GetLinkedRoundResponse
+	(*LinkedStep)(nil),             // 11: edgereel.v1.LinkedStep
+	(*RoundEnding)(nil),            // 12: edgereel.v1.RoundEnding
+	(*JackpotPrize)(nil),           // 13: edgereel.v1.JackpotPrize
 }
 var file_edgereel_v1_launch_proto_depIdxs = []int32{
-	6, // 0: edgereel.v1.RedeemResponse.access:type_name -> edgereel.v1.GameAccess
-	6, // 1: edgereel.v1.RenewResponse.access:type_name -> edgereel.v1.GameAccess
-	0, // 2: edgereel.v1.LaunchService.Launch:input_type -> edgereel.v1.LaunchRequest
-	2, // 3: edgereel.v1.LaunchService.Redeem:input_type -> edgereel.v1.RedeemRequest
-	4, // 4: edgereel.v1.LaunchService.Renew:input_type -> edgereel.v1.RenewRequest
-	1, // 5: edgereel.v1.LaunchService.Launch:output_type -> edgereel.v1.LaunchResponse
-	3, // 6: edgereel.v1.LaunchService.Redeem:output_type -> edgereel.v1.RedeemResponse
-	5, // 7: edgereel.v1.LaunchService.Renew:output_type -> edgereel.v1.RenewResponse
-	5, // [5:8] is the sub-list for method output_type
-	2, // [2:5] is the sub-list for method input_type
-	2, // [2:2] is the sub-list for extension type_name
-	2, // [2:2] is the sub-list for extension extendee
-	0, // [0:2] is the sub-list for field type_name
+	6,  // 0: edgereel.v1.RedeemResponse.access:type_name -> edgereel.v1.GameAccess
+	6,  // 1: edgereel.v1.RenewResponse.access:type_name -> edgereel.v1.GameAccess
+	11, // 2: edgereel.v1.GetLinkedRoundResponse.steps:type_name -> edgereel.v1.LinkedStep
+	12, // 3: edgereel.v1.GetLinkedRoundResponse.ending:type_name -> edgereel.v1.RoundEnding
+	13, // 4: edgereel.v1.LinkedStep.jackpot:type_name -> edgereel.v1.JackpotPrize
+	0,  // 5: edgereel.v1.LaunchService.Launch:input_type -> edgereel.v1.LaunchRequest
+	2,  // 6: edgereel.v1.LaunchService.Redeem:input_type -> edgereel.v1.RedeemRequest
+	4,  // 7: edgereel.v1.LaunchService.Renew:input_type -> edgereel.v1.RenewRequest
+	7,  // 8: edgereel.v1.LaunchService.LinkRound:input_type -> edgereel.v1.LinkRoundRequest
+	9,  // 9: edgereel.v1.LaunchService.GetLinkedRound:input_type -> edgereel.v1.GetLinkedRoundRequest
+	1,  // 10: edgereel.v1.LaunchService.Launch:output_type -> edgereel.v1.LaunchResponse
+	3,  // 11: edgereel.v1.LaunchService.Redeem:output_type -> edgereel.v1.RedeemResponse
+	5,  // 12: edgereel.v1.LaunchService.Renew:output_type -> edgereel.v1.RenewResponse
+	8,  // 13: edgereel.v1.LaunchService.LinkRound:output_type -> edgereel.v1.LinkRoundResponse
+	10, // 14: edgereel.v1.LaunchService.GetLinkedRound:output_type -> edgereel.v1.GetLinkedRoundResponse
+	10, // [10:15] is the sub-list for method output_type
+	5,  // [5:10] is the sub-list for method input_type
+	5,  // [5:5] is the sub-list for extension type_name
+	5,  // [5:5] is the sub-list for extension extendee
+	0,  // [0:5] is the sub-list for field type_name
 }
 
 func init() { file_edgereel_v1_launch_proto_init() }
@@ -605,13 +1185,14 @@ func file_edgereel_v1_launch_proto_init() {
 	if File_edgereel_v1_launch_proto != nil {
 		return
 	}
+	file_edgereel_v1_jackpot_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edgereel_v1_launch_proto_rawDesc), len(file_edgereel_v1_launch_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   7,
+			NumMessages:   13,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

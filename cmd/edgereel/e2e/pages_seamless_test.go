@@ -60,7 +60,11 @@ func (p *pageCasino) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 func (p *pageCasino) control(w http.ResponseWriter, r *http.Request) {
 	query := r.URL.Query()
 	amountMinor, _ := strconv.ParseInt(query.Get("deposit"), 10, 64) // 0 if there is none
-	token := p.wallet.Deposit(query.Get("player"), wallet.Currency{Code: "EUR", Exponent: 2}, amountMinor)
+	currency := sandbox.Euro()
+	if query.Get("currency") == "USDT" {
+		currency = wallet.Currency{Code: "USDT", Exponent: 6}
+	}
+	token := p.wallet.Deposit(query.Get("player"), currency, amountMinor)
 	p.wallet.SetExpired(token, query.Has("expired"))
 	if query.Has("fault") {
 		p.fault.Store(query.Get("fault"))
@@ -125,5 +129,27 @@ func TestPages_Seamless(t *testing.T) {
 		if got := c.run(strings.Fields("report " + args)...); !strings.Contains(got.stdout, want) {
 			t.Errorf("report %s lacks %q:\n%s%s", args, want, got.stdout, got.stderr)
 		}
+	}
+}
+
+// TestPages_Aggregator covers frames in frames, a wallet in USDT, and round links.
+func TestPages_Aggregator(t *testing.T) {
+	tier.Long(t)
+	run := pageTests(t)
+	c := startCluster(t, t.TempDir())
+	c.awaitActivation()
+	casino := c.connectPageCasino(t)
+	c.releaseStakeGame(stakePublication(t), "zinc-mine", "stake-engine-sdk", "--hold-wins")
+	run(c.dev, "aggregator.test.js", append(c.consoleTokens(t, map[string]string{
+		"NOVA": "lee --operator nova --role operator",
+		"DESK": "desk --operator nova --role read-players",
+	}), "EDGEREEL_CASINO="+casino)...)
+
+	if got := c.run("player", "launch", "--round", c.file.Players[0].Wallet+"-7"); got.code != 1 || !strings.Contains(got.stderr, "unknown_round") {
+		t.Errorf("a link to a round that was not played: %+v", got)
+	}
+	c.ask(new(any), "play", "--game", "harbor-lines", "--players", "1", "--rounds", "7")
+	if got := c.run("player", "launch", "--round", c.file.Players[0].Wallet+"-7"); got.code != 0 || !strings.Contains(got.stdout, "/play/demo/?edgereel-round#round=") {
+		t.Errorf("a link to a round: %+v", got)
 	}
 }

@@ -47,12 +47,15 @@ func stakePublication(t *testing.T) string {
 	return dir
 }
 
-// releaseStakeGame imports a publication, and releases it with a front end from testdata. It returns
-// the front end's path.
+// releaseStakeGame imports a publication, and releases it with a front end from testdata or from an
+// absolute path. It returns the front end's path.
 func (c *cluster) releaseStakeGame(publication, game, page string, importFlags ...string) string {
 	t := c.t
 	t.Helper()
-	frontEnd, err := filepath.Abs(filepath.Join("testdata", page))
+	if !filepath.IsAbs(page) {
+		page = filepath.Join("testdata", page)
+	}
+	frontEnd, err := filepath.Abs(page)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -65,3 +65,16 @@ func Of(op wallet.Op, res *wallet.Result) Amounts {
 	}
 	return a
 }
+
+// Resolution returns how the operation with these amounts ended a round without its player, or "".
+func (a *Amounts) Resolution(op wallet.Op) string {
+	switch play, isPlay := op.(*wallet.Play); {
+	case !a.EndsRound, op.Kind() == wallet.KindPayJackpot, isPlay && play.Person == "":
+		return ""
+	case isPlay:
+		return "play_on"
+	case a.Refunded:
+		return "refund"
+	}
+	return "pay_win_so_far"
+}

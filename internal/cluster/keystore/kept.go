@@ -56,7 +56,7 @@ func (v *View) verifyKept(text string) (token.Claims, error) {
 		return token.Claims{}, token.ErrWrongAudience
 	}
 	c, err := verifier.Verify(text)
-	if c.Tenant() != token.TenantBrand || c.Player != "" || c.Launch != nil || c.PaymentDigest != "" || c.Generation > kept.LastNumber {
+	if c.Tenant() != token.TenantBrand || c.Player != "" || c.Launch != nil || c.RoundLink != nil || c.PaymentDigest != "" || c.Generation > kept.LastNumber {
 		return token.Claims{}, token.ErrWrongAudience
 	}
 	return c, err

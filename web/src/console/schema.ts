@@ -7,8 +7,14 @@ export interface Game { id: string; version: string; digest: string; modes: Mode
 export interface ListGamesResponse { games: Game[] }
 export interface LaunchRequest { player: string; currency: string; game: string; language: string; lobbyUrl: string; mode: string; demoRegion: string; cashierUrl: string; casinoToken: string; homeRegion: string }
 export interface LaunchResponse { url: string; expiresAtMs: string }
-export interface OperatorGetWalletRequest { wallet: string; stale: boolean; checkPlay: boolean }
+export interface LinkRoundRequest { round: string; language: string }
+export interface LinkRoundResponse { url: string; expiresAtMs: string }
+export interface GetLinkedRoundRequest { cursor: string }
 export interface JackpotPrize { pool: string; tier: string; prizeMinor: string }
+export interface LinkedStep { timeMs: string; presentation: string; winMinor: string; roundWinMinor: string; roundWinFraction: string; carriedMinor: string; unitStake: string; roundOpen: boolean; jackpot: JackpotPrize; roundCappedMinor: string; incident: boolean }
+export interface RoundEnding { timeMs: string; paidMinor: string; resolution: string }
+export interface GetLinkedRoundResponse { round: string; casinoRound: string; game: string; moduleDigest: string; currency: string; exponent: number; timeMs: string; mode: string; stakeMinor: string; costMinor: string; free: boolean; steps: LinkedStep[]; ending: RoundEnding; nextCursor: string; language: string; languageFiles: string[] }
+export interface OperatorGetWalletRequest { wallet: string; stale: boolean; checkPlay: boolean }
 export interface Round { round: string; moduleDigest: string; mode: string; stakeMinor: string; winSoFarMinor: string; nextActions: number; frozen: boolean; grantId: string; winSoFarFraction: string; casinoRound: string; jackpot: JackpotPrize; jackpotPending: boolean }
 export interface PresentationRules { noAutoplay: boolean; noTurbo: boolean; noLossCelebration: boolean; showNetPosition: boolean; showElapsedTime: boolean }
 export interface JackpotTier { name: string; ratePpm: string; seedMinor: string; oddsMinor: string; capMinor: string; displayName: string }
@@ -241,6 +247,8 @@ export const rolesWith = {"access-policy":["operator","access-policy"],"auditor"
 export interface Procedures {
   "PlayerService/ListGames": [ListGamesRequest, ListGamesResponse];
   "LaunchService/Launch": [LaunchRequest, LaunchResponse];
+  "LaunchService/LinkRound": [LinkRoundRequest, LinkRoundResponse];
+  "LaunchService/GetLinkedRound": [GetLinkedRoundRequest, GetLinkedRoundResponse];
   "OperatorService/GetWallet": [OperatorGetWalletRequest, OperatorGetWalletResponse];
   "OperatorService/IssuePlayerToken": [IssuePlayerTokenRequest, IssuePlayerTokenResponse];
   "OperatorService/LookUpTransaction": [LookUpTransactionRequest, LookUpTransactionResponse];

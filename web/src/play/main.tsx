@@ -6,7 +6,9 @@ import { type Site, start, useRoute } from "../common/site";
 import { Connection, Gaps, Regions } from "./connection";
 import { loadLanguage } from "./language";
 import { startLaunched } from "./launched";
+import { startLinked } from "./linked";
 import { Lobby } from "./lobby";
+import { roundTokenOf } from "./read-linked";
 import { Payments, Rounds } from "./rounds";
 import { Slot } from "./slot";
 import { PlayState } from "./state";
@@ -96,5 +98,9 @@ async function withLobby(site: Site) {
 }
 
 setLanguage(new URLSearchParams(location.search).get("language"));
-loadVerifier();
-void (location.pathname.startsWith("/play/") ? startLaunched() : start(withLobby));
+if (roundTokenOf(location)) {
+  void startLinked();
+} else {
+  loadVerifier();
+  void (location.pathname.startsWith("/play/") ? startLaunched() : start(withLobby));
+}

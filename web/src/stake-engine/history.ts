@@ -3,12 +3,13 @@
 
 import type { PlayerRound } from "@edgereel/client";
 import { RoundHistory } from "@edgereel/client/game";
-import { fractionsOf, type LaunchedGame } from "@edgereel/client/page";
+import type { LaunchedGame } from "@edgereel/client/page";
+import { roundNumberOf } from "../play/linked-round";
 import { localTime, t } from "../play/texts";
 import { recallBook } from "./books";
-import { intercept } from "./intercept";
 import { type Overlay, statusEveryMS } from "./overlay";
-import { costOf, fromMode, type Settings, toMicros } from "./protocol";
+import { costOf, fromMode, type Settings } from "./protocol";
+import { serveBook } from "./replay";
 
 type Replayable = Required<Pick<PlayerRound, "session" | "firstStep" | "mode" | "stakeMinor">> & PlayerRound;
 
@@ -23,8 +24,6 @@ function reloadWith(round: PlayerRound | undefined, overlay: Overlay): Promise<n
   history.replaceState({ ...history.state, [stateKey]: round }, "", location.pathname);
   return overlay.reload();
 }
-
-const numberOf = ({ round }: PlayerRound) => round.slice(round.lastIndexOf("-") + 1);
 
 function describeAmounts(round: PlayerRound, { session, money }: LaunchedGame): string {
   const cost = `${t("cost")} ${round.grantId ? t("free") : money(round.costMinor)}`;
@@ -44,7 +43,7 @@ export async function showHistory(launched: LaunchedGame, overlay: Overlay, befo
     const hasOlder = !past.complete || from + rounds.length < past.rounds.length;
     const rows = rounds.map(
       (round) =>
-        `${t("round")} ${numberOf(round)} · ${localTime(round.timeMs, "short")}\n${describeAmounts(round, launched)}`,
+        `${t("round")} ${roundNumberOf(round.round)} · ${localTime(round.timeMs, "short")}\n${describeAmounts(round, launched)}`,
     );
     const text = t(failed ? "notLoaded" : rounds.length > 0 ? "chooseReplay" : "noRounds");
     const buttons = [t("close"), ...(hasOlder ? [t(failed ? "tryAgain" : "olderRounds")] : [])];
@@ -68,22 +67,13 @@ export async function serveRound(
   overlay: Overlay,
 ): Promise<Record<string, string>> {
   const { session, game, wallet } = launched;
-  const title = t("replayOf", { number: numberOf(round) });
+  const title = t("replayOf", { number: roundNumberOf(round.round) });
   const leave = () => reloadWith(undefined, overlay);
   const giveUp = () => overlay.ask(title, t("noReplay"), [t("backToGame")]).then(leave);
   overlay.showLink(t("backToGame"), leave);
   setInterval(() => overlay.showStatus([title, describeAmounts(round, launched)], ""), statusEveryMS);
 
   const book = await recallBook(session, round.round, round.session, round.firstStep).catch(giveUp);
-  const mode = fromMode(round.mode, settings);
-  intercept(address, async (path) => {
-    if (path === "/wallet/authenticate") return giveUp(); // the game has no replay mode
-    if (!path.startsWith("/bet/replay/")) {
-      return { status: 404, body: { error: "NOT_FOUND", message: `${path} is not available in a replay` } };
-    }
-    const costMultiplier = costOf(mode, settings, game);
-    return { status: 200, body: { payoutMultiplier: book.payoutX100 / 100, costMultiplier, state: book.events } };
-  });
-  const amount = String(toMicros(fractionsOf(round.stakeMinor), wallet));
-  return { replay: "true", game: game.id, version: "1", mode, event: numberOf(round), amount };
+  const costMultiplier = costOf(fromMode(round.mode, settings), settings, game);
+  return serveBook(address, { ...round, game: game.id, book, costMultiplier }, wallet, settings, giveUp);
 }

@@ -2,8 +2,10 @@
 // so this script completes the launch first, and then replaces its own document with the studio's.
 
 import { Lobby, Pots } from "@edgereel/client/game";
-import { type LaunchedGame, launch, needsRelaunch } from "@edgereel/client/page";
+import { type Currency, launch, needsRelaunch } from "@edgereel/client/page";
 import { loadLanguage, recallLanguage } from "../play/language";
+import { loadLinkedRound } from "../play/linked-round";
+import { roundTokenOf } from "../play/read-linked";
 import { describeFailure, sentences, t } from "../play/texts";
 import { Adapter } from "./adapter";
 import { browserBookmarks, protectHistoryState } from "./bookmark";
@@ -11,6 +13,7 @@ import { numberFormatFor } from "./currency";
 import { chosenRound, serveRound, showHistory } from "./history";
 import { intercept } from "./intercept";
 import { describePots, showJackpotRules } from "./jackpot";
+import { serveLinked, showRecord } from "./linked";
 import { Overlay, statusEveryMS } from "./overlay";
 import { type Settings, toLang } from "./protocol";
 import { serveReplays } from "./replay";
@@ -24,6 +27,7 @@ async function start(): Promise<void> {
   const download = fetch(settings.page)
     .then((response) => (response.ok ? response.text() : undefined))
     .catch(() => undefined);
+  if (roundTokenOf(location)) return startLinked(download);
   const past = chosenRound();
   if (settings.preview && !past && query.get("replay") === "true") {
     serveReplays(query.get("rgs_url") ?? "", settings);
@@ -45,7 +49,7 @@ async function start(): Promise<void> {
   protectHistoryState();
   Intl.NumberFormat = numberFormatFor(wallet);
   const replay = past && (await serveRound(address, past, launched.value, settings, overlay));
-  history.replaceState(history.state, "", `?${queryOf(launched.value, replay)}`);
+  history.replaceState(history.state, "", `?${queryOf(language, wallet, demo, replay)}`);
   if (replay) {
     show(page);
     return lobby.ready();
@@ -69,12 +73,23 @@ async function start(): Promise<void> {
   setInterval(() => overlay.showStatus(adapter.status, describePots(pots, money)), statusEveryMS);
 }
 
-function queryOf({ language, wallet, demo }: LaunchedGame, replay: Record<string, string> = {}): URLSearchParams {
+async function startLinked(download: Promise<string | undefined>): Promise<void> {
+  const [read, page] = await Promise.all([loadLinkedRound(), download]);
+  if (read.effect !== "applied" || page === undefined) return showRecord(location.hash);
+  const round = read.value;
+  const replay = serveLinked(address, round, settings);
+  if (!replay) return showRecord(location.hash);
+  Intl.NumberFormat = numberFormatFor(round);
+  history.replaceState(null, "", `?${queryOf(round.language, round, false, replay)}${location.hash}`);
+  show(page);
+}
+
+function queryOf(language: string, { currency }: Currency, demo: boolean, replay: Record<string, string> = {}) {
   return new URLSearchParams({
     sessionID: "edgereel", // the token never appears in a URL
     rgs_url: address,
     lang: toLang(language),
-    currency: wallet.currency,
+    currency,
     device: matchMedia("(pointer: coarse)").matches ? "mobile" : "desktop",
     social: "false",
     demo: String(demo),

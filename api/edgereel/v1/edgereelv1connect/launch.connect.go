@@ -30,6 +30,11 @@ const (
 	LaunchServiceRedeemProcedure = "/edgereel.v1.LaunchService/Redeem"
 	// LaunchServiceRenewProcedure is the procedure name of the LaunchService's Renew RPC.
 	LaunchServiceRenewProcedure = "/edgereel.v1.LaunchService/Renew"
+	// LaunchServiceLinkRoundProcedure is the procedure name of the LaunchService's LinkRound RPC.
+	LaunchServiceLinkRoundProcedure = "/edgereel.v1.LaunchService/LinkRound"
+	// LaunchServiceGetLinkedRoundProcedure is the procedure name of the LaunchService's GetLinkedRound
+	// RPC.
+	LaunchServiceGetLinkedRoundProcedure = "/edgereel.v1.LaunchService/GetLinkedRound"
 )
 
 var (
@@ -54,6 +59,20 @@ var (
 			Procedure:  LaunchServiceRenewProcedure,
 		}
 	})
+	launchServiceLinkRoundSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_edgereel_v1_launch_proto.Services().ByName("LaunchService").Methods().ByName("LinkRound"),
+			Procedure:  LaunchServiceLinkRoundProcedure,
+		}
+	})
+	launchServiceGetLinkedRoundSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_edgereel_v1_launch_proto.Services().ByName("LaunchService").Methods().ByName("GetLinkedRound"),
+			Procedure:  LaunchServiceGetLinkedRoundProcedure,
+		}
+	})
 )
 
 // LaunchServiceClient is a client for the edgereel.v1.LaunchService service.
@@ -65,6 +84,11 @@ type LaunchServiceClient interface {
 	Redeem(context.Context, *v1.RedeemRequest) (*v1.RedeemResponse, error)
 	// Renew replaces a token from Redeem or Renew before it expires.
 	Renew(context.Context, *v1.RenewRequest) (*v1.RenewResponse, error)
+	// LinkRound returns the URL of a page that shows one round for 15 minutes.
+	LinkRound(context.Context, *v1.LinkRoundRequest) (*v1.LinkRoundResponse, error)
+	// GetLinkedRound returns the round of such a URL. Send the URL's token as the bearer token. It
+	// is valid for no other call.
+	GetLinkedRound(context.Context, *v1.GetLinkedRoundRequest) (*v1.GetLinkedRoundResponse, error)
 }
 
 // NewLaunchServiceClient constructs a client for the edgereel.v1.LaunchService service. Multiple
@@ -82,6 +106,11 @@ type LaunchServiceHandler interface {
 	Redeem(context.Context, *v1.RedeemRequest) (*v1.RedeemResponse, error)
 	// Renew replaces a token from Redeem or Renew before it expires.
 	Renew(context.Context, *v1.RenewRequest) (*v1.RenewResponse, error)
+	// LinkRound returns the URL of a page that shows one round for 15 minutes.
+	LinkRound(context.Context, *v1.LinkRoundRequest) (*v1.LinkRoundResponse, error)
+	// GetLinkedRound returns the round of such a URL. Send the URL's token as the bearer token. It
+	// is valid for no other call.
+	GetLinkedRound(context.Context, *v1.GetLinkedRoundRequest) (*v1.GetLinkedRoundResponse, error)
 }
 
 // RegisterLaunchServiceHandler registers svc as the edgereel.v1.LaunchService implementation on
@@ -92,6 +121,8 @@ func RegisterLaunchServiceHandler(server *connect.Server, svc LaunchServiceHandl
 		connect.Method{Spec: launchServiceLaunchSpec(), Handler: adapter.launch},
 		connect.Method{Spec: launchServiceRedeemSpec(), Handler: adapter.redeem},
 		connect.Method{Spec: launchServiceRenewSpec(), Handler: adapter.renew},
+		connect.Method{Spec: launchServiceLinkRoundSpec(), Handler: adapter.linkRound},
+		connect.Method{Spec: launchServiceGetLinkedRoundSpec(), Handler: adapter.getLinkedRound},
 	)
 }
 
@@ -108,6 +139,14 @@ func (UnimplementedLaunchServiceHandler) Redeem(context.Context, *v1.RedeemReque
 
 func (UnimplementedLaunchServiceHandler) Renew(context.Context, *v1.RenewRequest) (*v1.RenewResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, "edgereel.v1.LaunchService.Renew is not implemented")
+}
+
+func (UnimplementedLaunchServiceHandler) LinkRound(context.Context, *v1.LinkRoundRequest) (*v1.LinkRoundResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "edgereel.v1.LaunchService.LinkRound is not implemented")
+}
+
+func (UnimplementedLaunchServiceHandler) GetLinkedRound(context.Context, *v1.GetLinkedRoundRequest) (*v1.GetLinkedRoundResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "edgereel.v1.LaunchService.GetLinkedRound is not implemented")
 }
 
 type launchServiceClient struct {
@@ -133,6 +172,22 @@ func (c *launchServiceClient) Redeem(ctx context.Context, req *v1.RedeemRequest)
 func (c *launchServiceClient) Renew(ctx context.Context, req *v1.RenewRequest) (*v1.RenewResponse, error) {
 	var res v1.RenewResponse
 	if err := c.client.CallUnary(ctx, launchServiceRenewSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *launchServiceClient) LinkRound(ctx context.Context, req *v1.LinkRoundRequest) (*v1.LinkRoundResponse, error) {
+	var res v1.LinkRoundResponse
+	if err := c.client.CallUnary(ctx, launchServiceLinkRoundSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *launchServiceClient) GetLinkedRound(ctx context.Context, req *v1.GetLinkedRoundRequest) (*v1.GetLinkedRoundResponse, error) {
+	var res v1.GetLinkedRoundResponse
+	if err := c.client.CallUnary(ctx, launchServiceGetLinkedRoundSpec(), req, &res); err != nil {
 		return nil, err
 	}
 	return &res, nil
@@ -170,6 +225,30 @@ func (h launchServiceHandler) renew(ctx context.Context, _ connect.Spec, stream 
 		return err
 	}
 	res, err := h.svc.Renew(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h launchServiceHandler) linkRound(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.LinkRoundRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.LinkRound(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h launchServiceHandler) getLinkedRound(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.GetLinkedRoundRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.GetLinkedRound(ctx, &req)
 	if err != nil {
 		return err
 	}

@@ -24,9 +24,10 @@ const overview = "The calls for casino operators and game clients. Every node ac
 	"If the effect is unknown or no response arrives, retry the identical request."
 
 var securitySchemes = object{
-	token.RoleOperator: object{"type": "http", "scheme": "bearer", "description": "An operator token."},
-	token.RolePlayer:   object{"type": "http", "scheme": "bearer", "description": "A player token from IssuePlayerToken, Redeem or Renew."},
-	token.RoleLaunch:   object{"type": "http", "scheme": "bearer", "description": "The single-use code in a launch URL."},
+	token.RoleOperator:  object{"type": "http", "scheme": "bearer", "description": "An operator token."},
+	token.RolePlayer:    object{"type": "http", "scheme": "bearer", "description": "A player token from IssuePlayerToken, Redeem or Renew."},
+	token.RoleLaunch:    object{"type": "http", "scheme": "bearer", "description": "The single-use code in a launch URL."},
+	token.RoleRoundLink: object{"type": "http", "scheme": "bearer", "description": "The token in a URL from LinkRound."},
 	"signature": object{
 		"type": "apiKey", "in": "header", "name": "Edgereel-Signature",
 		"description": "Needed if the operator requires signed requests. A JWT for each request, signed with EdDSA, with the claims " +

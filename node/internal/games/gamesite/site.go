@@ -32,6 +32,9 @@ const (
 	minBytesPerSecond = 16 << 10
 )
 
+// roundLinkQuery marks the URL of a round link. The play page shows the rounds of any game.
+const roundLinkQuery = "edgereel-round"
+
 // Site serves the pages of games. All its exported fields are required.
 type Site struct {
 	Browser  config.Browser
@@ -60,7 +63,7 @@ type location struct {
 
 // PageURL returns the page on which an operator's players play a module of a game.
 func (s *Site) PageURL(operator, game, moduleDigest string) string {
-	studio, path := releases.BuiltinStudio, "/play/"+url.PathEscape(operator)+"/"
+	studio, path := releases.BuiltinStudio, playPath(operator)
 	for _, r := range s.Registry().Releases(game) {
 		studio = r.Studio
 		if r := r.InForce(); r.ServesFrontEnd() && r.Module.String() == moduleDigest {
@@ -69,6 +72,8 @@ func (s *Site) PageURL(operator, game, moduleDigest string) string {
 	}
 	return s.origin(studio) + path
 }
+
+func playPath(operator string) string { return "/play/" + url.PathEscape(operator) + "/" }
 
 func (s *Site) origin(studio string) string {
 	return strings.Replace(s.Browser.GamesURL, "*", studio, 1)
@@ -104,6 +109,11 @@ func (s *Site) serveFrontEnd(w http.ResponseWriter, r *http.Request, seeks chan 
 	defer s.downloads.Add(-1)
 	busy := s.downloads.Add(1) > maxDownloads
 	zip, err := s.index(r.Context(), digest)
+	if canReplay := !busy && zip.adapterPage != nil; r.URL.Query().Has(roundLinkQuery) && !canReplay {
+		// The browser keeps the fragment, which has the link's token.
+		http.Redirect(w, r, playPath(r.PathValue("operator"))+"?"+roundLinkQuery, http.StatusFound)
+		return
+	}
 	if busy || err != nil {
 		s.Log.DebugContext(r.Context(), "cannot serve a front end", "digest", digest.String(), "busy", busy, "error", err)
 		w.Header().Set("Retry-After", "1")

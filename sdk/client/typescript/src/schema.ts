@@ -385,6 +385,49 @@ export interface RenewResponse {
   readonly access: GameAccess;
 }
 
+export interface GetLinkedRoundRequest {
+  readonly cursor: string;
+}
+
+export interface LinkedStep {
+  readonly timeMs: bigint;
+  readonly presentation: Uint8Array;
+  readonly winMinor: bigint;
+  readonly roundWinMinor: bigint;
+  readonly roundWinFraction: bigint;
+  readonly carriedMinor: bigint;
+  readonly unitStake: bigint;
+  readonly roundOpen: boolean;
+  readonly jackpot?: JackpotPrize;
+  readonly roundCappedMinor: bigint;
+  readonly incident: boolean;
+}
+
+export interface RoundEnding {
+  readonly timeMs: bigint;
+  readonly paidMinor: bigint;
+  readonly resolution: string;
+}
+
+export interface GetLinkedRoundResponse {
+  readonly round: string;
+  readonly casinoRound: string;
+  readonly game: string;
+  readonly moduleDigest: string;
+  readonly currency: string;
+  readonly exponent: number;
+  readonly timeMs: bigint;
+  readonly mode: string;
+  readonly stakeMinor: bigint;
+  readonly costMinor: bigint;
+  readonly free: boolean;
+  readonly steps: LinkedStep[];
+  readonly ending?: RoundEnding;
+  readonly nextCursor: string;
+  readonly language: string;
+  readonly languageFiles: string[];
+}
+
 export interface ErrorDetail {
   readonly effect: number;
   readonly code: string;
@@ -416,6 +459,7 @@ export interface Procedures {
   GetJackpots: { request: GetJackpotsRequest; response: GetJackpotsResponse };
   Redeem: { request: RedeemRequest; response: RedeemResponse };
   Renew: { request: RenewRequest; response: RenewResponse };
+  GetLinkedRound: { request: GetLinkedRoundRequest; response: GetLinkedRoundResponse };
 }
 
 export const procedures = {
@@ -433,6 +477,7 @@ export const procedures = {
   GetJackpots: { service: "LobbyService", frame: 0, response: "GetJackpotsResponse", reads: true },
   Redeem: { service: "LaunchService", frame: 0, response: "RedeemResponse", reads: false },
   Renew: { service: "LaunchService", frame: 0, response: "RenewResponse", reads: true },
+  GetLinkedRound: { service: "LaunchService", frame: 0, response: "GetLinkedRoundResponse", reads: true },
 } as const;
 
 export const fields: Record<string, Record<string, string>> = {
@@ -772,6 +817,45 @@ export const fields: Record<string, Record<string, string>> = {
   },
   RenewResponse: {
     access: "GameAccess",
+  },
+  GetLinkedRoundRequest: {
+    cursor: "string",
+  },
+  LinkedStep: {
+    timeMs: "bigint",
+    presentation: "Uint8Array",
+    winMinor: "bigint",
+    roundWinMinor: "bigint",
+    roundWinFraction: "bigint",
+    carriedMinor: "bigint",
+    unitStake: "bigint",
+    roundOpen: "boolean",
+    jackpot: "JackpotPrize?",
+    roundCappedMinor: "bigint",
+    incident: "boolean",
+  },
+  RoundEnding: {
+    timeMs: "bigint",
+    paidMinor: "bigint",
+    resolution: "string",
+  },
+  GetLinkedRoundResponse: {
+    round: "string",
+    casinoRound: "string",
+    game: "string",
+    moduleDigest: "string",
+    currency: "string",
+    exponent: "number",
+    timeMs: "bigint",
+    mode: "string",
+    stakeMinor: "bigint",
+    costMinor: "bigint",
+    free: "boolean",
+    steps: "LinkedStep[]",
+    ending: "RoundEnding?",
+    nextCursor: "string",
+    language: "string",
+    languageFiles: "string[]",
   },
   ErrorDetail: {
     effect: "number",
