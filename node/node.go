@@ -100,6 +100,7 @@ type Node struct {
 	resolver     *peers.Resolver
 	disk         *repair.Disk
 	certificates *identity.Certificates
+	files        *identity.FileWatcher
 	roster       *members.Roster
 	hold         members.Hold
 	cluster      *members.Service
@@ -249,6 +250,7 @@ func New(ctx context.Context, opts Options) (*Node, error) {
 	n.drainIfFaulty()
 	n.watchLiveness()
 	n.watchReadiness()
+	n.watchFiles()
 	n.runUntilClose("health reports", n.health.Run)
 	n.wg.Go(func() { n.links.Run(n.ctx, n.tel.Metrics.Links) })
 	n.runUntilClose("MTU probes", n.watchMTU)
@@ -346,6 +348,9 @@ func (n *Node) Close() error {
 	// The servers wait for their calls, which may be waiting for the archive.
 	n.archive.StopReading()
 	n.origin.StopReading()
+	for _, r := range n.replicas.All() {
+		r.Journal.StopReadingArchive()
+	}
 	for _, c := range slices.Backward(n.cleanup) {
 		if err := c.close(); err != nil {
 			n.closeErr = errors.Join(n.closeErr, fmt.Errorf("close %s: %w", c.name, err))

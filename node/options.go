@@ -42,7 +42,7 @@ type Sockets struct {
 	Browser    net.PacketConn
 	BrowserTCP net.Listener
 	// Dialer reaches the voters' public TCP addresses. If it is nil, an edge cannot replace a
-	// certificate that has expired or whose CA was rotated.
+	// certificate that has expired or whose CA was rotated. A voter uses it for the analytics service, if it is set.
 	Dialer interface {
 		DialContext(ctx context.Context, network, address string) (net.Conn, error)
 	}
@@ -174,6 +174,8 @@ type Options struct {
 	// Binary is the path of the running executable, and SettingsDigest comes from
 	// [config.LoadWithDigest]. The node records its digests only if Binary is set.
 	Binary, SettingsDigest string
+	// ConfigFile, if set, is the path of node.yaml. The node reports when it would no longer load.
+	ConfigFile string
 	// OnJackpotStep, if set, lets a simulation crash the node during a jackpot win. It may block until
 	// ctx ends. The shard's leader reports "drawn", "claimed", "awarded" and "paid". The registry's
 	// leader reports "awarding" and "recorded", and "polled" with shard 0 before it commits counters.

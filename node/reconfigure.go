@@ -45,5 +45,5 @@ func (n *Node) configInForce() *config.Config { return cmp.Or(n.reloaded.Load(),
 // seamless wallets.
 func (n *Node) Reload() error {
 	n.casinos.Reload()
-	return n.certificates.Reload()
+	return n.certificates.Reload(n.ctx)
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/edgereel/edgereel/internal/cluster/keyfiles"
 	"github.com/edgereel/edgereel/internal/cluster/placement"
 	"github.com/edgereel/edgereel/internal/cluster/replica"
+	"github.com/edgereel/edgereel/internal/util/objectstore"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/internal/backup/shipper"
 )
@@ -90,7 +91,8 @@ func (n *Node) openBackup() (*backup.Writer, error) {
 	if keys.Ring == nil || keys.Directory == nil {
 		return nil, errors.New("keys.seeds and keys.directory must be set")
 	}
-	store, err := target.Open(to)
+	var store objectstore.Store
+	store, err := target.OpenDetached(to)
 	if err != nil {
 		return nil, err
 	}

@@ -24,8 +24,6 @@ import (
 // startTransport opens the QUIC endpoints and the mesh. The mesh and the public API
 // share an endpoint if they share a socket.
 func (n *Node) startTransport() error {
-	n.certificates = &identity.Certificates{Config: &n.cfg, Keys: n.keys, SetCredentials: n.endpoints.setCredentials, Metrics: n.tel.Metrics, Log: n.log}
-	before := n.certificates.ReadFiles()
 	if err := errors.Join(n.loadIdentity(), n.certificates.LoadForBrowsers()); err != nil {
 		return err
 	}
@@ -66,7 +64,6 @@ func (n *Node) startTransport() error {
 		}
 	}
 	n.certificates.Apply()
-	n.wg.Go(func() { n.certificates.Watch(n.ctx, before) })
 	gone := func(node string) { suspect(n.groups.Load(), node) }
 	if n.mesh, err = transport.NewMesh(transport.MeshConfig{Endpoint: endpoint, Resolve: n.resolve, OnGone: gone, UseReturnPath: true}); err != nil {
 		return err

@@ -63,6 +63,7 @@ func (n *Node) startPublic() error {
 		n.log.Info("this node can verify tokens but cannot issue them")
 	}
 	reports := &reporting.Relay{Registry: n.games.Registry.State, Pots: n.pots.Confirmed, Blobs: n.games.Blobs, Replica: n.servingReplica, Replicas: n.servingReplicas, Log: n.log}
+	reports.Dialer, reports.Uses = n.opts.Sockets.Dialer, n.tel.Metrics.Uses
 	reports.Open(n.cfg.Analytics)
 	n.onClose("reports", reports.Close)
 	cfg.Reports, cfg.Webhooks = reports, reports.Webhooks()

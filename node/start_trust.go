@@ -12,7 +12,13 @@ import (
 
 func (n *Node) startSecrets() (err error) {
 	n.onClose("log of unwrapped keys", identity.LogUnwraps(&n.cfg, n.log))
+	n.certificates = &identity.Certificates{Config: &n.cfg, SetCredentials: n.endpoints.setCredentials, Metrics: n.tel.Metrics, Log: n.log}
+	n.files = &identity.FileWatcher{Report: n.tel.Metrics.FileChecked, Log: n.log}
+	if err := n.files.Begin(n.ctx, n.secretFiles()); err != nil {
+		return err
+	}
 	n.keys, err = keystore.OpenForService(&n.cfg, n.clock.Now, n.opts.Rand)
+	n.certificates.Keys = n.keys
 	return err
 }
 

@@ -63,6 +63,8 @@ type Journal struct {
 	lifetime context.Context // ends when the journal is closed
 	quit     context.CancelFunc
 	worker   sync.WaitGroup
+	// stopReading implements StopReadingArchive.
+	stopReading context.CancelFunc
 
 	// Each part uses only parts that are listed before it. DESIGN.md gives the order of their locks.
 	status   *journalStatus

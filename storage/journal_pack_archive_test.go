@@ -28,7 +28,7 @@ type faultyArchive struct {
 }
 
 func newFaultyArchive(t *testing.T) *faultyArchive {
-	return &faultyArchive{dirArchive{t.TempDir(), func(*os.File) error { return nil }}, func(_ string, do func() error) error { return do() }}
+	return &faultyArchive{dirArchive{t.TempDir(), func(*os.File) error { return nil }, t.Context()}, func(_ string, do func() error) error { return do() }}
 }
 
 func (a *faultyArchive) PutPack(ctx context.Context, name string, r io.Reader, sizes []int) error {

@@ -28,9 +28,11 @@ func newJournal(cfg JournalConfig) *Journal {
 	j.lifetime, j.quit = context.WithCancel(context.Background())
 	j.status = &journalStatus{logger: cfg.Logger, shape: j.shape, onFatal: cfg.OnFatal}
 	j.files = &journalFiles{Tree: tree, shape: j.shape, status: j.status, fsyncHook: cfg.Fsync, abandoned: make(chan struct{})}
+	var reading context.Context
+	reading, j.stopReading = context.WithCancel(j.lifetime)
 	archive := cfg.ArchiveStore
 	if archive == nil && cfg.Archive != "" {
-		archive = dirArchive{filepath.Clean(cfg.Archive), func(f *os.File) error { return j.files.fsync(f.Sync) }}
+		archive = dirArchive{filepath.Clean(cfg.Archive), func(f *os.File) error { return j.files.fsync(f.Sync) }, reading}
 	}
 	packs, _ := archive.(PackArchive)
 	j.index = &segmentIndex{shape: j.shape, status: j.status, files: j.files, archive: archive}

@@ -395,6 +395,22 @@ tests:
           - {labels: 'ALERTS{alertname="EdgereelTokenEnds", alertstate="firing", cluster="over", role="operator", severity="ticket"}', value: 1}
           - {labels: 'ALERTS{alertname="EdgereelTokenEndsNow", alertstate="firing", cluster="over", role="operator", severity="page"}', value: 1}
 
+  - name: a log blocks, a log drops lines, a certificate is renewed in two steps, and one stays invalid
+    interval: 1m
+    input_series:
+      - {series: 'edgereel_outside_failing{node="blocked", what="log"}', values: '0x3 1x7'}
+      - {series: 'edgereel_log_dropped_lines_total{node="slow"}', values: '0x3 10+10x7'}
+      - {series: 'edgereel_file_unusable{node="renewed", setting="browser"}', values: '_x3 1 stale'}
+      - {series: 'edgereel_file_unusable{node="invalid", setting="browser"}', values: '_x3 1x7'}
+    promql_expr_test:
+      - {eval_time: 5m, expr: 'ALERTS{alertname=~"EdgereelLogBlocked|EdgereelFileUnusable", alertstate="firing"}'}
+      - eval_time: 9m
+        expr: 'ALERTS{alertname=~"EdgereelLogBlocked|EdgereelFileUnusable", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="EdgereelLogBlocked", alertstate="firing", node="blocked", what="log", severity="ticket"}', value: 1}
+          - {labels: 'ALERTS{alertname="EdgereelLogBlocked", alertstate="firing", node="slow", severity="ticket"}', value: 1}
+          - {labels: 'ALERTS{alertname="EdgereelFileUnusable", alertstate="firing", node="invalid", setting="browser", severity="ticket"}', value: 1}
+
   - name: a key provider fails once, one of two is down, and the only one is down
     interval: 1m
     input_series:

@@ -349,6 +349,22 @@ groups:
           summary: "No key provider can decrypt the keys of {{ $labels.node }}. The node is running, but would fail to restart."
           action: "Do not restart or upgrade the node. Run `edgereel node wrap --config FILE` on its host to see each provider's error."
 
+      - alert: EdgereelFileUnusable
+        expr: edgereel_file_unusable == 1
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.node }} could not load the files of {{ $labels.setting }} again."
+          action: "Do not restart the node. Run `edgereel doctor`, and correct the file or its mount. The node's log has the error."
+
+      - alert: EdgereelLogBlocked
+        expr: edgereel_outside_failing{what="log"} == 1 or ignoring (what) rate(edgereel_log_dropped_lines_total[5m]) > 0
+        for: 2m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The log of {{ $labels.node }} is blocked or loses lines."
+          action: "Check the program or disk that takes the node's standard output. Play is not affected."
+
   - name: edgereel-disks
     rules:
       - alert: EdgereelDiskFull

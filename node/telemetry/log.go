@@ -2,7 +2,7 @@ package telemetry
 
 import (
 	"context"
-	"fmt"
+	"io"
 	"log"
 	"log/slog"
 	"strings"
@@ -13,14 +13,9 @@ import (
 // SetLogLevel changes the level of Log and of all loggers made from it.
 func (t *Telemetry) SetLogLevel(level string) error { return t.level.UnmarshalText([]byte(level)) }
 
-func newLogger(cfg Config, level *slog.LevelVar) (*slog.Logger, error) {
-	if cfg.LogLevel != "" {
-		if err := level.UnmarshalText([]byte(cfg.LogLevel)); err != nil {
-			return nil, fmt.Errorf("read log level %q: %w", cfg.LogLevel, err)
-		}
-	}
-	handler := slog.NewJSONHandler(outputOf(cfg), &slog.HandlerOptions{Level: level})
-	return slog.New(tracedHandler{handler}).With("cluster", cfg.Cluster, "node", cfg.Node, "region", cfg.Region), nil
+func (cfg Config) newLogger(out io.Writer, level slog.Leveler) *slog.Logger {
+	handler := slog.NewJSONHandler(out, &slog.HandlerOptions{Level: level})
+	return slog.New(tracedHandler{handler}).With("cluster", cfg.Cluster, "node", cfg.Node, "region", cfg.Region)
 }
 
 // tracedHandler adds the current trace and span IDs to each log record.

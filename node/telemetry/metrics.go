@@ -56,6 +56,7 @@ type Metrics struct {
 	links    *linkMetrics
 	capacity *capacityMetrics
 	seamless seamlessMetrics
+	outside  outsideMetrics
 }
 
 func newMetrics(registry prometheus.Registerer, cfg Config) (*Metrics, error) {
@@ -134,6 +135,7 @@ func newMetrics(registry prometheus.Registerer, cfg Config) (*Metrics, error) {
 	all = append(all, m.idempotency.create()...)
 	all = append(all, m.archive.create()...)
 	all = append(all, m.tree.create()...)
+	all = append(all, m.outside.create()...)
 	all = append(all, m.pruning.create()...)
 	for _, collector := range append(all, m.backup.create()...) {
 		if err := registry.Register(collector); err != nil {

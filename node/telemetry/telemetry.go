@@ -1,8 +1,8 @@
 package telemetry
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"log/slog"
@@ -28,6 +28,9 @@ type Config struct {
 	LogLevel string
 	// LogOutput receives the JSON log lines. If it is nil, standard output is used.
 	LogOutput io.Writer
+	// QueueLog writes the log in the background, and drops lines instead of waiting for LogOutput.
+	// The caller must call FlushLog before the process exits.
+	QueueLog bool
 	// OTLPEndpoint is the URL of a collector, e.g. http://collector:4318; empty
 	// sends no traces.
 	OTLPEndpoint string
@@ -59,22 +62,28 @@ type Telemetry struct {
 	provider *sdktrace.TracerProvider
 	node     string
 	recent   *recent
+	queue    *logQueue
 }
 
 // New makes a node's telemetry. It connects to nothing yet.
 func New(cfg Config) (*Telemetry, error) {
 	level := new(slog.LevelVar)
-	log, err := newLogger(cfg, level)
-	if err != nil {
-		return nil, err
+	if err := level.UnmarshalText([]byte(cmp.Or(cfg.LogLevel, "info"))); err != nil {
+		return nil, fmt.Errorf("read log level %q: %w", cfg.LogLevel, err)
 	}
-	kept := &recent{}
-	provider := newProvider(cfg, log, kept)
 	registry := prometheus.NewRegistry()
 	metrics, err := newMetrics(registry, cfg)
 	if err != nil {
-		return nil, errors.Join(err, provider.Shutdown(context.Background()))
+		return nil, err
 	}
+	out := outputOf(cfg)
+	var queue *logQueue
+	if cfg.QueueLog {
+		queue = &logQueue{out: out, metrics: metrics, gaps: cfg.newLogger(out, level).Handler()}
+		out = queue
+	}
+	log, kept := cfg.newLogger(out, level), &recent{}
+	provider := newProvider(cfg, log, kept, metrics)
 	return &Telemetry{
 		level: level, Log: slog.New(eventHandler{Handler: log.Handler(), recent: kept}),
 		Metrics:        metrics,
@@ -86,6 +95,7 @@ func New(cfg Config) (*Telemetry, error) {
 		provider:       provider,
 		node:           cfg.Node,
 		recent:         kept,
+		queue:          queue,
 	}, nil
 }
 
@@ -94,11 +104,11 @@ func New(cfg Config) (*Telemetry, error) {
 // readiness, and /livez and /healthz for liveness. The caller may add more paths.
 func (t *Telemetry) AdminMux() *http.ServeMux {
 	mux := http.NewServeMux()
-	mux.Handle("GET /metrics", promhttp.HandlerFor(withLibraryHelp(t.Registry), promhttp.HandlerOpts{
+	mux.Handle("GET /metrics", t.Metrics.watchScrapes(promhttp.HandlerFor(withLibraryHelp(t.Registry), promhttp.HandlerOpts{
 		Registry:          t.Registry,
 		EnableOpenMetrics: true,
 		ErrorLog:          StdLog(t.Log, "metrics"),
-	}))
+	})))
 	mux.Handle("GET /healthz/startup", t.Health.Startup)
 	mux.Handle("GET /healthz/ready", t.Health.Ready)
 	mux.Handle("GET /healthz/live", t.Health.Live)

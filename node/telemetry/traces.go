@@ -17,6 +17,8 @@ import (
 	"go.opentelemetry.io/otel/sdk/resource"
 	sdktrace "go.opentelemetry.io/otel/sdk/trace"
 	"golang.org/x/time/rate"
+
+	"github.com/edgereel/edgereel/internal/util/stall"
 )
 
 // exportWarningInterval limits the warnings about a failing collector.
@@ -24,7 +26,7 @@ const exportWarningInterval = time.Minute
 
 // newProvider returns a tracer provider. Its spans have IDs even without an exporter,
 // so that logs can be correlated across nodes.
-func newProvider(cfg Config, log *slog.Logger, kept *recent) *sdktrace.TracerProvider {
+func newProvider(cfg Config, log *slog.Logger, kept *recent, metrics *Metrics) *sdktrace.TracerProvider {
 	if cfg.OwnsProcess {
 		logSDKErrors(log, rate.NewLimiter(rate.Inf, 0))
 		defer logSDKErrors(log, rate.NewLimiter(rate.Every(exportWarningInterval), 1)) // after those about settings
@@ -35,7 +37,7 @@ func newProvider(cfg Config, log *slog.Logger, kept *recent) *sdktrace.TracerPro
 	}
 	options := []sdktrace.TracerProviderOption{sdktrace.WithSyncer(kept), sdktrace.WithResource(cfg.resource())}
 	if exporter != nil {
-		options = append(options, sdktrace.WithBatcher(exporter))
+		options = append(options, sdktrace.WithBatcher(watchedExporter{exporter, metrics}))
 	}
 	ratio := cfg.TraceRatio
 	switch {
@@ -58,7 +60,9 @@ func (cfg Config) newExporter(log *slog.Logger) sdktrace.SpanExporter {
 		return nil
 	}
 	// This does not connect, so an unreachable collector cannot prevent startup.
-	exporter, err := otlptracehttp.New(context.Background(), otlptracehttp.WithEndpointURL(target.String()))
+	exporter, err := stall.OnFile(context.Background(), "a certificate file of OTEL_EXPORTER_OTLP_*", func() (sdktrace.SpanExporter, error) {
+		return otlptracehttp.New(context.Background(), otlptracehttp.WithEndpointURL(target.String()))
+	})
 	if err != nil {
 		log.Warn("no traces are sent; check the endpoint and the OTEL_* variables", "error", err)
 		return nil

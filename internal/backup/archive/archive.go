@@ -28,7 +28,7 @@ const objectSuffix = ".zst.age"
 type Archive struct {
 	store objectstore.Ranged
 	// folder holds the plain segments from before the target was set, or is nil.
-	folder *objectstore.Dir
+	folder *objectstore.Detached
 	key    [32]byte
 	codec  codec
 	now    func() time.Time
@@ -52,11 +52,11 @@ func Open(cfg *config.Config, now func() time.Time) (*Archive, error) {
 	if a.codec, err = newCodec(a.key); err != nil {
 		return nil, err
 	}
-	if a.store, err = target.OpenRanged(settings.Target); err != nil {
+	if a.store, err = target.OpenDetached(settings.Target); err != nil {
 		return nil, fmt.Errorf("storage.archive: %w", err)
 	}
 	if settings.Folder != "" {
-		a.folder = &objectstore.Dir{Root: settings.Folder}
+		a.folder = new(objectstore.Dir{Root: settings.Folder}.Detached())
 	}
 	a.lifetime, a.quit = context.WithCancel(context.Background())
 	return a, nil

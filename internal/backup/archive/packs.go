@@ -136,5 +136,5 @@ func (s *shardArchive) Delete(ctx context.Context, name string) error {
 		return nil
 	}
 	// The shard's directory must stay, because an empty folder looks like a bare mount point.
-	return objectstore.Dir{Root: filepath.Join(s.folder.Root, s.prefix)}.Delete(ctx, name)
+	return objectstore.Dir{Root: filepath.Join(s.folder.Place, s.prefix)}.Detached().Delete(ctx, name)
 }

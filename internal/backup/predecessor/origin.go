@@ -38,7 +38,7 @@ func OpenOrigin(cfg *config.Config) (*Origin, error) {
 		if err != nil {
 			return nil, err
 		}
-		store, err := target.Open(p.Target)
+		store, err := target.OpenDetached(p.Target)
 		if err != nil {
 			return nil, fmt.Errorf("restored_from: %w", err)
 		}

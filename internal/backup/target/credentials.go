@@ -24,6 +24,12 @@ func credentialsOf(cfg config.Target) *credentials.Credentials {
 	return credentials.New(&envCredentials{})
 }
 
+// CheckCredentialsFile returns an error unless the target's credentials_file has usable keys.
+func CheckCredentialsFile(cfg config.Target) error {
+	_, err := credentialsOf(cfg).GetWithContext(nil)
+	return err
+}
+
 type envCredentials struct{ credentials.EnvAWS }
 
 func (*envCredentials) IsExpired() bool { return true }

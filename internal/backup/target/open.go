@@ -38,9 +38,6 @@ func OpenRetrying(cfg config.Target, retry Retry) (objectstore.Store, error) {
 // OpenExclusive is like Open, for a caller that needs conditional writes.
 func OpenExclusive(cfg config.Target) (objectstore.Exclusive, error) { return openFull(cfg) }
 
-// OpenRanged is like Open, for a caller that reads parts of objects.
-func OpenRanged(cfg config.Target) (objectstore.Ranged, error) { return openFull(cfg) }
-
 // fullStore is what both kinds of target implement.
 type fullStore interface {
 	objectstore.Exclusive

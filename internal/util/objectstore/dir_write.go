@@ -77,7 +77,8 @@ func (d Dir) write(ctx context.Context, name string, r io.Reader, publish func(f
 		return fmt.Errorf("write %s: %w", file, err)
 	}
 	for range publishAttempts {
-		if err = d.makeParents(name, dirMode); err == nil {
+		// A caller that has given up may have stored a newer object since.
+		if err = cmp.Or(d.makeParents(name, dirMode), ctx.Err()); err == nil {
 			err = publish(temporary.Name(), file, d.Sync)
 		}
 		if !errors.Is(err, fs.ErrNotExist) {

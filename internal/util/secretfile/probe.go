@@ -36,9 +36,11 @@ func Probe(ctx context.Context, paths []string) []File {
 	asks := map[string]func() ([]byte, error){}
 	var all sync.WaitGroup
 	for i, path := range paths {
-		e, err := load(path)
-		files[i] = File{Path: path, Err: err}
-		if e == nil {
+		if files[i] = (File{Path: path, Err: ctx.Err()}); ctx.Err() != nil {
+			continue
+		}
+		e, err := load(ctx, path)
+		if files[i].Err = err; e == nil {
 			continue
 		}
 		files[i].Answers = make([]Answer, len(e.Slots))

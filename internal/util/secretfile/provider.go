@@ -1,9 +1,13 @@
 package secretfile
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"time"
+
+	"github.com/edgereel/edgereel/internal/util/stall"
 )
 
 // providerTimeout limits one call to a provider.
@@ -24,22 +28,14 @@ type Provider interface {
 	slot(wrapped string, place func(string) string) slot
 }
 
-// withTimeout runs call with providerTimeout. It returns on time even if call ignores
+// withTimeout runs call with providerTimeout. It returns even if call ignores
 // its context, for example while reading from a hung mount.
-func withTimeout[T any](ctx context.Context, call func(context.Context) (T, error)) (T, error) {
+func withTimeout[T any](ctx context.Context, p Provider, call func(context.Context) (T, error)) (T, error) {
 	ctx, cancel := context.WithTimeout(ctx, providerTimeout)
 	defer cancel()
-	var value, none T
-	done := make(chan error, 1)
-	go func() {
-		var err error
-		value, err = call(ctx)
-		done <- err
-	}()
-	select {
-	case err := <-done:
-		return value, err
-	case <-ctx.Done():
-		return none, fmt.Errorf("no response in time (%w): check that the provider is running and reachable from this host", ctx.Err())
+	value, err := stall.Call(ctx, p.String(), func() (T, error) { return call(ctx) })
+	if err != nil && (ctx.Err() != nil || errors.Is(err, stall.ErrHangs)) {
+		return value, fmt.Errorf("no response in time (%w): check that the provider is running and reachable from this host", cmp.Or(ctx.Err(), err))
 	}
+	return value, err
 }

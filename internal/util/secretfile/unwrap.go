@@ -75,5 +75,5 @@ func (e *envelope) ask(ctx context.Context, s slot) ([]byte, error) {
 }
 
 func (s slot) unwrap(ctx context.Context) ([]byte, error) {
-	return withTimeout(ctx, func(ctx context.Context) ([]byte, error) { return s.provider().unwrap(ctx, s.DataKey) })
+	return withTimeout(ctx, s.provider(), func(ctx context.Context) ([]byte, error) { return s.provider().unwrap(ctx, s.DataKey) })
 }

@@ -10,6 +10,7 @@ import (
 	"os"
 
 	"github.com/edgereel/edgereel/internal/util/durable"
+	"github.com/edgereel/edgereel/internal/util/stall"
 )
 
 // Write atomically and durably replaces the file at path, with mode 0600. The
@@ -47,7 +48,7 @@ type wrapping struct {
 }
 
 func wrappingOf(path string) (wrapping, error) {
-	e, err := load(path)
+	e, err := load(context.Background(), path)
 	if e == nil {
 		return wrapping{}, err
 	}
@@ -59,7 +60,11 @@ func wrappingOf(path string) (wrapping, error) {
 // plaintext. A wrapped file must pass the permission check, because it names the
 // server to which the OpenBao or Vault token is sent, so anyone who can edit the file
 // could steal the token.
-func load(path string) (*envelope, error) {
+func load(ctx context.Context, path string) (*envelope, error) {
+	return stall.OnFile(ctx, path, func() (*envelope, error) { return readEnvelope(path) })
+}
+
+func readEnvelope(path string) (*envelope, error) {
 	text, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) || err == nil && !isWrapped(text) {
 		return nil, nil
@@ -91,7 +96,7 @@ func newSlot(ctx context.Context, p Provider, key []byte) (slot, error) {
 			return slot{}, err
 		}
 	}
-	wrapped, err := withTimeout(ctx, func(ctx context.Context) (string, error) { return p.wrap(ctx, key) })
+	wrapped, err := withTimeout(ctx, p, func(ctx context.Context) (string, error) { return p.wrap(ctx, key) })
 	if err != nil {
 		return slot{}, err
 	}

@@ -1,5 +1,6 @@
 // Package stall limits how long a transfer may go without progress, instead of how long it may
 // take. The caller sets the limit on a context, and the code that moves the bytes reports to it.
+// It also abandons calls that ignore their context.
 package stall
 
 import (

@@ -134,7 +134,7 @@ func Main(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io
 		return report(stderr, &failure{ExitUsage, err}, helpOf(parser.Model.Node, args), false)
 	}
 	err = parser.run(ctx, parsed)
-	code = report(stderr, err, "", changed.Load())
+	code = report(std.err, err, "", changed.Load())
 	if isNotFound(err) {
 		if path := defaultClusterOf(parsed); path != "" {
 			fmt.Fprintf(stderr, "  The request went to the default cluster, %s; select another with --cluster.\n", path)

@@ -2,10 +2,14 @@ package cli
 
 import (
 	"context"
+	"io"
 	"os"
+	"slices"
+	"time"
 
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/gatechild"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/nodecmd"
+	"github.com/edgereel/edgereel/internal/util/stall"
 )
 
 // nodeCommand is `edgereel node`.
@@ -21,11 +25,22 @@ Example:
 }
 
 // Run runs a node until it is stopped.
-func (n *nodeCommand) Run(ctx context.Context) error {
+func (n *nodeCommand) Run(ctx context.Context, std *streams) error {
+	std.err = impatientWriter{std.err}
 	if err := nodecmd.Run(ctx, n.Options); err != nil {
 		return &failure{nodecmd.ExitCode(err), err}
 	}
 	return nil
+}
+
+// impatientWriter lets a node that has failed exit, even if nobody reads its standard error.
+type impatientWriter struct{ to io.Writer }
+
+func (w impatientWriter) Write(text []byte) (int, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+	defer cancel()
+	text = slices.Clone(text)
+	return stall.Call(ctx, "standard error", func() (int, error) { return w.to.Write(text) })
 }
 
 // gateChildCommand is the hidden command that a node runs as a subprocess to check a

@@ -64,7 +64,7 @@ func metrics(t *testing.T, later map[string]float64) *Metrics {
 		for _, kind := range []string{"edgereel_refusals_total counter", "edgereel_incidents_total counter", "edgereel_peer_address_failures_total counter", "edgereel_fsync_seconds histogram"} {
 			fmt.Fprintf(&text, "# TYPE %s\n", kind)
 		}
-		for _, name := range []string{"edgereel_pruning_failing", "edgereel_key_files_failing", "edgereel_certificate_expiry_seconds", "edgereel_clock_seconds", "edgereel_disk_free_bytes", "edgereel_key_provider_up", "edgereel_archive_failing", "edgereel_merkle_tree_failing"} {
+		for _, name := range []string{"edgereel_outside_failing", "edgereel_pruning_failing", "edgereel_key_files_failing", "edgereel_certificate_expiry_seconds", "edgereel_clock_seconds", "edgereel_disk_free_bytes", "edgereel_key_provider_up", "edgereel_archive_failing", "edgereel_merkle_tree_failing"} {
 			fmt.Fprintf(&text, "# TYPE %s gauge\n", name)
 		}
 		for name, value := range values {
@@ -149,6 +149,9 @@ func TestDiagnose(t *testing.T) {
 			}
 		}, "shard 2", "every replica that responds is empty", 0},
 		{"a replica that differs", func(_ *testing.T, n []Node) { n[2].Status.Shards[0].Trouble = "it differs" }, "shard 1 on ap", "differs", 0},
+		{"a supervisor that does not read", func(t *testing.T, n []Node) {
+			n[1].Metrics = metrics(t, map[string]float64{`edgereel_outside_failing{what="systemd"}`: 1, `edgereel_outside_failing{what="log"}`: 0})
+		}, "supervisor of us", "systemd does not take", 0},
 		{"an unreachable archive", func(t *testing.T, n []Node) {
 			n[1].Metrics = metrics(t, map[string]float64{`edgereel_archive_failing`: 1})
 		}, "archive of us", "cannot reach it", 0},

@@ -13,6 +13,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log"
 	"net"
 	"net/http"
 	"os"
@@ -29,6 +30,7 @@ import (
 
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/heap"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/notify"
+	"github.com/edgereel/edgereel/internal/util/stall"
 	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/telemetry"
@@ -100,7 +102,7 @@ func Run(ctx context.Context, o Options) error { return RunWith(ctx, o, openNode
 
 // RunWith is like Run but uses the given function to create the node.
 func RunWith(ctx context.Context, o Options, open Open) error {
-	cfg, digest, err := config.LoadWithDigest(o.Config, os.Environ())
+	cfg, digest, err := loadConfig(ctx, o.Config)
 	if err != nil {
 		return err
 	}
@@ -110,12 +112,16 @@ func RunWith(ctx context.Context, o Options, open Open) error {
 	hangups := make(chan os.Signal, 1)
 	signal.Notify(hangups, syscall.SIGHUP) // register early, so that SIGHUP never kills a starting node
 	defer signal.Stop(hangups)
+	// Without a handler, a log reader that exits would kill the node at its next line.
+	brokenPipes := make(chan os.Signal, 1)
+	signal.Notify(brokenPipes, syscall.SIGPIPE)
+	defer signal.Stop(brokenPipes)
 	// Restore the default handlers after the first signal, so that a second one kills
 	// the process.
 	defer context.AfterFunc(ctx, stop)()
 
 	p := &process{path: o.Config, cfg: cfg, digest: digest, open: open, hangups: hangups, endTime: cmp.Or(o.EndTime, endTime)}
-	stopping, notifyErr := notify.Start(ctx, os.Getenv, notify.Service{Ready: p.notReady, Live: p.notLive})
+	stopping, notifyErr := notify.Start(ctx, os.Getenv, notify.Service{Ready: p.notReady, Live: p.notLive, Sent: p.notified})
 	defer stopping()
 	p.notifyErr = notifyErr
 	if err := p.run(ctx, renewAfter); !errors.Is(err, node.ErrRenews) {
@@ -127,6 +133,22 @@ func RunWith(ctx context.Context, o Options, open Open) error {
 	// Replace a diverged replica only once. If it diverges again, a human must
 	// investigate.
 	return p.run(ctx, 0)
+}
+
+// loadConfig is [config.LoadWithDigest] with a time limit, because it touches every key file.
+func loadConfig(ctx context.Context, path string) (config.Config, string, error) {
+	type loaded struct {
+		cfg    config.Config
+		digest string
+	}
+	l, err := stall.OnFile(ctx, path, func() (l loaded, err error) {
+		l.cfg, l.digest, err = config.LoadWithDigest(path, os.Environ())
+		return l, err
+	})
+	if errors.Is(err, stall.ErrHangs) {
+		err = fmt.Errorf("check the mounts of the configuration and of the files that it names: %w", err)
+	}
+	return l.cfg, l.digest, err
 }
 
 // renewAfter is how long the node waits before it replaces a diverged replica. The
@@ -143,20 +165,26 @@ type process struct {
 	endTime time.Duration
 	// notifyErr is the error from connecting to systemd, if any.
 	notifyErr error
-	// health holds the probes of the current node. It is nil before the first start.
-	health atomic.Pointer[telemetry.Health]
+	// tel belongs to the current node. It is nil before the first start.
+	tel atomic.Pointer[telemetry.Telemetry]
+}
+
+func (p *process) notified(err error) {
+	if tel := p.tel.Load(); tel != nil {
+		tel.Metrics.Uses("systemd")(err)
+	}
 }
 
 func (p *process) notReady() string {
-	if h := p.health.Load(); h != nil {
-		return reasons(h.Ready)
+	if tel := p.tel.Load(); tel != nil {
+		return reasons(tel.Health.Ready)
 	}
 	return "the process is starting"
 }
 
 func (p *process) notLive() string {
-	if h := p.health.Load(); h != nil {
-		return reasons(h.Live)
+	if tel := p.tel.Load(); tel != nil {
+		return reasons(tel.Health.Live)
 	}
 	return ""
 }
@@ -165,13 +193,17 @@ func (p *process) notLive() string {
 func (p *process) run(ctx context.Context, renewAfter time.Duration) error {
 	cfg := p.cfg
 	tel, err := telemetry.New(telemetry.Config{
-		Cluster: cfg.Cluster, Node: cfg.Node, Region: cfg.Region, Build: node.Build(), OwnsProcess: true,
+		Cluster: cfg.Cluster, Node: cfg.Node, Region: cfg.Region, Build: node.Build(), OwnsProcess: true, QueueLog: true,
 		LogLevel: cfg.Telemetry.LogLevel, OTLPEndpoint: cfg.Telemetry.OTLPEndpoint, TraceRatio: cfg.Telemetry.TraceRatio,
 	})
 	if err != nil {
 		return fmt.Errorf("start telemetry: %w", err)
 	}
-	p.health.Store(tel.Health)
+	defer tel.FlushLog()
+	// Libraries that use package log would write to standard error, which can block too.
+	defer log.SetOutput(log.Writer())
+	log.SetOutput(telemetry.StdLog(tel.Log, "library").Writer())
+	p.tel.Store(tel)
 	switch err = p.runWith(ctx, tel, renewAfter); {
 	case errors.Is(err, node.ErrRenews):
 		tel.Log.Warn("restarting the node to recover a stopped replica")
@@ -209,7 +241,7 @@ func (p *process) runWith(ctx context.Context, tel *telemetry.Telemetry, renewAf
 	}
 	tel.Log.Info("the node starts", "build", node.Build(), "public", cfg.Addresses.Public, "mesh", cfg.Addresses.Mesh,
 		"admin", cfg.Addresses.Admin, "data", cfg.Data, "pid", os.Getpid())
-	options := node.Options{Config: cfg, Telemetry: tel, Sockets: sockets, RenewAfter: renewAfter, Binary: runningBinary(), SettingsDigest: p.digest}
+	options := node.Options{Config: cfg, Telemetry: tel, Sockets: sockets, RenewAfter: renewAfter, Binary: runningBinary(), SettingsDigest: p.digest, ConfigFile: p.path}
 	if !cfg.HasRole(config.RoleVoter) {
 		bytes, restore := heap.Limit(os.DirFS("/"))
 		defer restore()

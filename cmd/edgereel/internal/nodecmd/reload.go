@@ -16,6 +16,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/util/stall"
 	"github.com/edgereel/edgereel/node/config"
 )
 
@@ -51,7 +52,7 @@ func (p *process) reloadOn(ctx context.Context, n Node, mux *http.ServeMux, log 
 	ctx, cancel := context.WithCancel(ctx)
 	orders := make(chan reloadOrder)
 	mux.HandleFunc("POST "+reloadPath, func(w http.ResponseWriter, r *http.Request) {
-		if digest, err := digestOf(p.path); err != nil || subtle.ConstantTimeCompare([]byte(digest), []byte(r.Header.Get(fileHeader))) != 1 {
+		if digest, err := digestOf(r.Context(), p.path); err != nil || subtle.ConstantTimeCompare([]byte(digest), []byte(r.Header.Get(fileHeader))) != 1 {
 			http.Error(w, "the node was started with another file, or cannot read it", http.StatusForbidden)
 			return
 		}
@@ -70,9 +71,9 @@ func (p *process) reloadOn(ctx context.Context, n Node, mux *http.ServeMux, log 
 			case <-ctx.Done():
 				return
 			case <-p.hangups:
-				p.reload(n, false, log)
+				p.reload(ctx, n, false, log)
 			case order := <-orders:
-				order.answer <- p.reload(n, order.dryRun, log)
+				order.answer <- p.reload(ctx, n, order.dryRun, log)
 			}
 		}
 	})
@@ -81,13 +82,13 @@ func (p *process) reloadOn(ctx context.Context, n Node, mux *http.ServeMux, log 
 
 // reload reloads the certificates and then the configuration. Certificates are
 // reloaded even if node.yaml is invalid, because they may be about to expire.
-func (p *process) reload(n Node, dryRun bool, log *slog.Logger) (r Reloaded) {
+func (p *process) reload(ctx context.Context, n Node, dryRun bool, log *slog.Logger) (r Reloaded) {
 	var err error
 	if reloads, ok := n.(interface{ Reload() error }); ok && !dryRun {
 		err = reloads.Reload()
 	}
 	if err == nil {
-		r.Changes, err = p.reconfigure(n, dryRun)
+		r.Changes, err = p.reconfigure(ctx, n, dryRun)
 	}
 	if err != nil {
 		r.Refusal = err.Error()
@@ -104,8 +105,8 @@ func (p *process) reload(n Node, dryRun bool, log *slog.Logger) (r Reloaded) {
 	return r
 }
 
-func (p *process) reconfigure(n Node, dryRun bool) ([]config.Change, error) {
-	next, digest, err := config.LoadWithDigest(p.path, os.Environ())
+func (p *process) reconfigure(ctx context.Context, n Node, dryRun bool) ([]config.Change, error) {
+	next, digest, err := loadConfig(ctx, p.path)
 	if err != nil {
 		return nil, err
 	}
@@ -131,8 +132,8 @@ func (p *process) reconfigure(n Node, dryRun bool) ([]config.Change, error) {
 	return changes, err
 }
 
-func digestOf(path string) (string, error) {
-	text, err := os.ReadFile(path)
+func digestOf(ctx context.Context, path string) (string, error) {
+	text, err := stall.OnFile(ctx, path, func() ([]byte, error) { return os.ReadFile(path) })
 	return fmt.Sprintf("%x", sha256.Sum256(text)), err
 }
 
@@ -145,7 +146,7 @@ func Reload(ctx context.Context, path string, dryRun bool) (r Reloaded, _ error)
 	}
 	ctx, cancel := context.WithTimeout(ctx, reloadTime)
 	defer cancel()
-	digest, unread := digestOf(path)
+	digest, unread := digestOf(ctx, path)
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, fmt.Sprintf("http://%s%s?dry_run=%t", cfg.Addresses.Admin, reloadPath, dryRun), http.NoBody)
 	if err = errors.Join(unread, err); err != nil {
 		return r, err

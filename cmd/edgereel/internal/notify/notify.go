@@ -25,6 +25,8 @@ const (
 // check passes, and otherwise the reason why it fails. Neither may block.
 type Service struct {
 	Ready, Live func() string
+	// Sent, if set, receives the result of each notification.
+	Sent func(error)
 }
 
 // Start sends notifications to systemd in the background. When ctx is done or the
@@ -120,5 +122,8 @@ func (t *notifier) update(now time.Time) {
 func (t *notifier) send(lines ...string) bool {
 	_ = t.conn.SetWriteDeadline(time.Now().Add(sendTimeout))
 	_, err := t.conn.Write([]byte(strings.Join(lines, "\n")))
+	if t.Sent != nil {
+		t.Sent(err)
+	}
 	return err == nil
 }

@@ -191,6 +191,12 @@ func (n node) check() error {
 	if up := n.sums("edgereel_key_provider_up", "provider"); len(up) > 0 && slices.Max(slices.Collect(maps.Values(up))) == 0 {
 		return finalError{fmt.Errorf("no key provider of %s responds, so the node could not restart: see `edgereel node wrap`", n.GetNode())}
 	}
+	for _, m := range n.metrics {
+		// node.yaml may already have settings that only the next release knows.
+		if l := m.GetLabels(); m.GetName() == "edgereel_file_unusable" && l["stops_start"] == "true" && l["setting"] != "node.yaml" {
+			return finalError{fmt.Errorf("%s cannot load the files of %s, so it could not restart: see `edgereel doctor`", n.GetNode(), l["setting"])}
+		}
+	}
 	for _, s := range n.GetShards() {
 		switch {
 		case len(s.GetVoters()) > 0 && len(s.GetVoters()) < 3:

@@ -59,6 +59,9 @@ func TestReasonsToStop(t *testing.T) {
 			metric("key_provider_up", "provider", "age", 1)(n)
 		}},
 		{"no key provider of b", metric("key_provider_up", "provider", "transit", 0)},
+		{"b cannot load the files of identity", unusable("identity", "true")},
+		{"", unusable("node.yaml", "true")},
+		{"", unusable("analytics.secret_file", "false")},
 		{"b has refused 1 calls with internal", metric("refusals_total", "code", "internal", 1)},
 		{"2 game steps have failed", metric("incidents_total", "game", "x", 2)},
 		{"a and b differ", func(n *node) { n.caller = hashes{hash: "other"} }},
@@ -81,5 +84,11 @@ func TestOwnFaults_AreCodes(t *testing.T) {
 		if !slices.ContainsFunc(api.Codes(), func(c api.Code) bool { return c.Name == code }) {
 			t.Errorf("there is no code %s", code)
 		}
+	}
+}
+
+func unusable(setting, stopsStart string) func(*node) {
+	return func(n *node) {
+		n.metrics = append(n.metrics, &edgereelv1.Metric{Name: "edgereel_file_unusable", Labels: map[string]string{"setting": setting, "stops_start": stopsStart}, Value: 1})
 	}
 }

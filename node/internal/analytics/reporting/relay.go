@@ -6,7 +6,9 @@ package reporting
 import (
 	"cmp"
 	"context"
+	"errors"
 	"log/slog"
+	"net"
 	"net/http"
 	"slices"
 	"strings"
@@ -23,6 +25,7 @@ import (
 	"github.com/edgereel/edgereel/api/token"
 	"github.com/edgereel/edgereel/internal/analytics/reportscope"
 	"github.com/edgereel/edgereel/internal/cluster/replica"
+	"github.com/edgereel/edgereel/internal/util/stall"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/gateway"
 	"github.com/edgereel/edgereel/node/registry"
@@ -48,6 +51,11 @@ type Relay struct {
 	// Pots returns false if the registry's leader has not confirmed them.
 	Pots func(context.Context) (registry.Pots, bool)
 	Log  *slog.Logger
+	// Dialer replaces the network, and Uses records the calls to the service. Both are optional.
+	Dialer interface {
+		DialContext(ctx context.Context, network, address string) (net.Conn, error)
+	}
+	Uses func(what string) (done func(error))
 
 	cfg        config.Analytics
 	transport  *http.Transport
@@ -62,6 +70,12 @@ type Relay struct {
 func (r *Relay) Open(cfg config.Analytics) {
 	r.cfg, r.logFailure.Interval = cfg, 10*time.Second
 	r.transport = &http.Transport{MaxConnsPerHost: maxConnections, IdleConnTimeout: 20 * time.Second, TLSHandshakeTimeout: callTimeout}
+	if r.Dialer != nil {
+		r.transport.DialContext = r.Dialer.DialContext
+	}
+	if r.Uses == nil {
+		r.Uses = func(string) func(error) { return func(error) {} }
+	}
 	// With HTTP/2, maxConnections would not limit the calls, and they would all share a dead
 	// connection, because a timeout does not close it.
 	r.transport.Protocols = new(http.Protocols)
@@ -144,7 +158,7 @@ func relay[Request, Response any](ctx context.Context, r *Relay, call func(conte
 	if r.cfg.URL == "" {
 		return nil, api.Refuse("reports_not_configured", "this node knows no analytics service")
 	}
-	secret, err := reportscope.ReadSecret(r.cfg.SecretFile)
+	secret, err := stall.OnFile(ctx, r.cfg.SecretFile, func() (string, error) { return reportscope.ReadSecret(r.cfg.SecretFile) })
 	if err != nil {
 		r.logFailure.Do(func() { r.Log.WarnContext(ctx, "this node serves no reports", "error", err) })
 		return nil, api.RefuseWithHint("not_here", "Try another node. An administrator should copy the report secret to every voter.",
@@ -166,12 +180,17 @@ func relay[Request, Response any](ctx context.Context, r *Relay, call func(conte
 	defer release()
 	ctx, info := connect.NewClientContext(ctx)
 	scope.AddTo(info.RequestHeader(), secret)
+	var outage error
+	done := r.Uses("analytics")
+	defer func() { done(outage) }()
 	res, err := call(ctx, req)
 	switch {
 	case err == nil:
 		return res, nil
 	case api.DetailOf(err).GetEffect() != edgereelv1.Effect_EFFECT_UNKNOWN:
 		return nil, api.FromForwarded(api.ToForwarded(err, ""))
+	case !errors.Is(ctx.Err(), context.Canceled):
+		outage = err
 	}
 	r.logFailure.Do(func() { r.Log.WarnContext(ctx, "the analytics service did not return a report", "error", err) })
 	return nil, api.Refuse("reports_unavailable", "the node cannot reach the analytics service; the node's log has the cause")

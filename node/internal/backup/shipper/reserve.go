@@ -2,10 +2,12 @@ package shipper
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 
 	"github.com/edgereel/edgereel/internal/util/objectstore"
+	"github.com/edgereel/edgereel/internal/util/stall"
 )
 
 // The backup leaves the smaller of these two amounts free. That is more than a node
@@ -26,9 +28,18 @@ type Reserving struct {
 
 // Put implements [objectstore.Store].
 func (s Reserving) Put(ctx context.Context, name string, r io.Reader) error {
-	free, size, err := s.FreeBytes(s.Dir)
-	if err == nil && size > 0 { // some mounted stores report no size
-		r = &budgetReader{r, s.Dir, int64(free) - int64(min(reserveBytes, size/reserveDivisor))}
+	budget, err := stall.Call(ctx, s.Dir, func() (*budgetReader, error) {
+		free, size, err := s.FreeBytes(s.Dir)
+		if err != nil || size == 0 { // some mounted stores report no size
+			return nil, err
+		}
+		return &budgetReader{r, s.Dir, int64(free) - int64(min(reserveBytes, size/reserveDivisor))}, nil
+	})
+	if errors.Is(err, stall.ErrHangs) {
+		return err
+	}
+	if budget != nil {
+		r = budget
 	}
 	return s.Store.Put(ctx, name, r)
 }

@@ -3,11 +3,13 @@
 package wallets
 
 import (
+	"context"
 	"fmt"
 	"log/slog"
 	"net/http"
 	"os"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -15,6 +17,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/edgereel/edgereel/internal/casino/pam"
+	"github.com/edgereel/edgereel/internal/util/stall"
 	"github.com/edgereel/edgereel/node/config"
 )
 
@@ -49,8 +52,16 @@ func (s *Set) Get(operator string) *Link {
 func (s *Set) Configure(list []config.SeamlessWallet) {
 	s.settings.Store(&list)
 	next := map[string]*Link{}
-	for _, cfg := range list {
-		link, err := s.open(cfg)
+	links, errs := make([]*Link, len(list)), make([]error, len(list))
+	var opening sync.WaitGroup // many operators' files can be on one hung mount
+	for i, cfg := range list {
+		opening.Go(func() {
+			links[i], errs[i] = stall.OnFile(context.Background(), cfg.KeyFile, func() (*Link, error) { return s.open(cfg) })
+		})
+	}
+	opening.Wait()
+	for i, cfg := range list {
+		link, err := links[i], errs[i]
 		if err != nil {
 			s.Log.Error("cannot use a seamless wallet's settings; correct them and reload the node", "operator", cfg.Operator, "error", err)
 			link = s.Get(cfg.Operator)
@@ -68,6 +79,12 @@ func (s *Set) Configure(list []config.SeamlessWallet) {
 
 // Reload reads the files of the last call to Configure again.
 func (s *Set) Reload() { s.Configure(*s.settings.Load()) }
+
+// Check returns the reason why Configure could not use an operator's files.
+func (s *Set) Check(cfg config.SeamlessWallet) error {
+	_, err := s.open(cfg)
+	return err
+}
 
 // Close closes the idle connections.
 func (s *Set) Close() error {

@@ -78,6 +78,9 @@ func (h *Housekeeper) round(ctx context.Context) (more bool) {
 		more = more || queue[i].packing
 	}
 	err := h.probe(ctx, journals)
+	if err != nil && ctx.Err() == nil {
+		h.Report(true) // an archive that hangs delays the rest of the round by minutes
+	}
 	if h.Settings.Archive.Enabled() {
 		moves, failure := h.archive(ctx, queue)
 		more, err = more || moves == movesPerRound, errors.Join(err, failure)

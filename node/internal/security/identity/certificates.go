@@ -9,7 +9,6 @@ import (
 	"os"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"github.com/edgereel/edgereel/api/token"
 	"github.com/edgereel/edgereel/internal/cluster/keystore"
@@ -19,9 +18,6 @@ import (
 	"github.com/edgereel/edgereel/node/telemetry"
 	"github.com/edgereel/edgereel/transport"
 )
-
-// reloadEvery is how often the certificate and CA files are checked for changes.
-const reloadEvery = 10 * time.Second
 
 // Certificates keeps the node's endpoints in sync with its certificate and CA files.
 type Certificates struct {
@@ -33,7 +29,8 @@ type Certificates struct {
 	Log            *slog.Logger
 
 	forBrowsers atomic.Pointer[tls.Certificate]
-	reloading   sync.Mutex // one reload at a time
+	// These allow one load at a time, so that the newest files win.
+	loadingOwn, loadingForBrowsers sync.Mutex
 }
 
 // Apply installs the key store's current credentials. If the credentials change during
@@ -46,13 +43,13 @@ func (c *Certificates) Apply() {
 			c.Metrics.CertificateExpires(creds.NotAfter())
 			c.SetCredentials(creds)
 		}
-		c.updateExpiryMetrics()
+		c.UpdateExpiryMetrics()
 	}
 }
 
-// updateExpiryMetrics exports when the CA and the staff tokens expire. Neither is
+// UpdateExpiryMetrics exports when the CA and the staff tokens expire. Neither is
 // renewed automatically.
-func (c *Certificates) updateExpiryMetrics() {
+func (c *Certificates) UpdateExpiryMetrics() {
 	if end, known := c.Keys.View().AuthorityEnd(); known {
 		c.Metrics.AuthorityExpires(end)
 	}
@@ -64,6 +61,8 @@ func (c *Certificates) updateExpiryMetrics() {
 
 // LoadForBrowsers loads the certificate for browser.address, if that address is set.
 func (c *Certificates) LoadForBrowsers() error {
+	c.loadingForBrowsers.Lock()
+	defer c.loadingForBrowsers.Unlock()
 	if b := c.Config.Browser; b.Address != "" {
 		pair, err := loadPair(b.Cert, b.Key)
 		if err != nil {
@@ -87,71 +86,32 @@ func loadPair(certFile, keyFile string) (tls.Certificate, error) {
 // BrowserCertificate returns the current certificate for browsers, or nil.
 func (c *Certificates) BrowserCertificate() *tls.Certificate { return c.forBrowsers.Load() }
 
+// Files returns the node's certificate and the one for browsers. They come from different issuers, so
+// each is loaded even if the other fails (PROTOCOL 27).
+func (c *Certificates) Files() []File {
+	own, b := c.Config.Identity, c.Config.Browser
+	files := []File{{Setting: "identity", Paths: []string{own.Cert, own.Key, own.CA}, Load: c.reloadOwn, StopsStart: true}}
+	if b.Address != "" {
+		files = append(files, File{Setting: "browser", Paths: []string{b.Cert, b.Key}, Load: c.LoadForBrowsers, StopsStart: true})
+	}
+	return files
+}
+
 // Reload reads all certificates from their files again.
-func (c *Certificates) Reload() error {
-	c.reloading.Lock()
-	defer c.reloading.Unlock()
-	// The node certificate and the browser certificate come from different issuers, so
-	// reload each even if the other fails (PROTOCOL 27).
-	return errors.Join(c.reloadOwn(), c.LoadForBrowsers())
+func (c *Certificates) Reload(ctx context.Context) error {
+	return errors.Join(forEach(c.Files(), func(_ int, f File) error {
+		_, err := f.loadUnless(ctx, "")
+		return err
+	})...)
 }
 
 func (c *Certificates) reloadOwn() error {
+	c.loadingOwn.Lock()
+	defer c.loadingOwn.Unlock()
 	if err := c.Keys.ReadIdentity(); err != nil {
 		return fmt.Errorf("reload certificates: %w", err)
 	}
 	c.Apply()
 	c.Log.Info("reloaded the certificate and CAs")
 	return nil
-}
-
-// Files holds the contents of the certificate, key and CA files. Watch compares
-// contents because metadata does not reliably show a change to a mounted or linked
-// file.
-type Files [nodeFiles + 2]string
-
-// nodeFiles is the number of leading entries in Files that belong to the node's own
-// identity. The others are for browsers.
-const nodeFiles = 3
-
-// ReadFiles reads the certificate, key and CA files. It returns the zero value if a
-// file of the node's own identity is unreadable. An unreadable browser certificate or
-// key just leaves its entry empty.
-func (c *Certificates) ReadFiles() (files Files) {
-	for k, path := range []string{c.Config.Identity.CA, c.Config.Identity.Cert, c.Config.Identity.Key, c.Config.Browser.Cert, c.Config.Browser.Key} {
-		if path == "" {
-			continue
-		}
-		content, err := os.ReadFile(path)
-		if err != nil && k < nodeFiles {
-			return Files{} // the file may be in the middle of being replaced
-		}
-		files[k] = string(content)
-	}
-	return files
-}
-
-// Watch reloads the certificates whenever the files differ from those last used, until
-// ctx is done. A certificate and its key are not replaced atomically, so a reload may
-// fail because they do not match. Watch then tries again at the next check.
-func (c *Certificates) Watch(ctx context.Context, used Files) {
-	tick := time.NewTicker(reloadEvery)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
-		c.updateExpiryMetrics() // a staff token can expire without any file changing
-		files := c.ReadFiles()
-		if files == used || files == (Files{}) {
-			continue
-		}
-		if err := c.Reload(); err != nil {
-			c.Log.Warn("could not load the new certificates", "error", err)
-			continue
-		}
-		used = files
-	}
 }
