@@ -68,7 +68,7 @@ func TestLong_ProviderSize(t *testing.T) {
 		p.inParallel(brands, func(brand int) error { return p.addBrand(brand, games, offered, languages) })
 		p.awaitCopy(providerEdge)
 		after := p.measure("second")
-		for _, name := range []string{"push", "promotion", "catalogue", "award", "idle second"} {
+		for _, name := range []string{"push", "promotion", "rollout", "catalogue", "award", "idle second"} {
 			a, b := before[name], after[name]
 			c.Logf("%-11s CPU time %8v, then %8v (%.2f times); virtual time %v, then %v", name, a.cpu, b.cpu, float64(b.cpu)/float64(a.cpu), a.virtual, b.virtual)
 		}
@@ -234,6 +234,8 @@ func (p *provider) measure(game string) map[string]cost {
 		must(p.T, p.submit(registry.Op{Person: "ben", Move: &registry.Move{Game: game, Version: version, To: registry.Approved}}))
 		note("promotion", func() {
 			retried(p.T, studio.MoveRelease, &edgereelv1.MoveReleaseRequest{Game: game, Version: version, To: "live", Person: "ben"})
+		})
+		note("rollout", func() {
 			for shard := range uint32(3) {
 				poll.Schedule{Limit: time.Minute, Interval: 5 * time.Millisecond}.NoError(p.T, "the shards follow", func() error {
 					if live := p.nodes[0].Builds(shard+1, game).Live.Version; live != version {
