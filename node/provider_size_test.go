@@ -55,6 +55,10 @@ func TestLong_ProviderSize(t *testing.T) {
 	const games, versions, brands, offered, languages = 2000, 10, 500, 500, 10
 	withPots(t, func(p *pods) { withEdge(t, p) }, func(c *potCluster) {
 		c.via = 0
+		for _, n := range c.nodes[1:providerEdge] { // a follower would add its wait for a heartbeat to every change
+			must(c.T, n.GiveRegistryTo(c.Context(), c.configs[0].Node))
+		}
+		c.until("the registry's leader", func() (any, bool) { return c.nodes[0].Registry().Leader(), c.nodes[0].Registry().Leads() })
 		c.kill(providerDown)
 		p := newProvider(c)
 		before := p.measure("first")
@@ -88,6 +92,7 @@ func TestLong_ProviderSize(t *testing.T) {
 		if releases < games*versions || len(listed.GetReleases()) != releases || len(state.Languages(brandName(brands-1))) != languages {
 			c.Errorf("the edge has %d releases, and the API lists %d", releases, len(listed.GetReleases()))
 		}
+		p.grow(gameName(games - 1))
 		c.via = providerEdge
 		c.newPlayer(brandName(0), "eu-west", gameName(0)).spin()
 	})
@@ -186,6 +191,28 @@ func (p *provider) addBrand(n, games, offered, languages int) error {
 		}})
 	}
 	return err
+}
+
+// grow creates a brand and adds a shard, both of which read the other shards' settings.
+func (p *provider) grow(game string) {
+	admin := p.admin("sre")
+	retried(p.T, p.brands(admin).SetBrand, &setBrand{Operator: "newest", Create: true, Jurisdiction: new("test")})
+	placement := edgereelv1connect.NewPlacementServiceClient(p.publicClient(0, admin))
+	goal := &edgereelv1.RebalanceGoal{AddShards: []string{"eu-west"}}
+	plan := retried(p.T, placement.PlanRebalance, &edgereelv1.PlanRebalanceRequest{Goal: goal})
+	retried(p.T, placement.Rebalance, &edgereelv1.RebalanceRequest{Goal: goal, PlanId: plan.GetPlanId(), Person: "sre"})
+	took := timed(func() {
+		poll.Schedule{Limit: 5 * time.Minute, Interval: time.Second}.NoError(p.T, "the shard is added", func() error {
+			if now := retried(p.T, placement.GetPlacement, &edgereelv1.GetPlacementRequest{}); int(now.GetMovesDone()) < len(now.GetMoves()) {
+				return fmt.Errorf("it waits for %s", now.GetWaitingFor())
+			}
+			return nil
+		})
+	})
+	p.Logf("a shard was added after %v of virtual time", took.virtual)
+	if builds := p.nodes[0].Builds(4, game); builds.Live.Version == "" {
+		p.Errorf("the added shard lacks %s", game)
+	}
 }
 
 // awaitCopy waits until a node has the games, brands and languages of the first one.

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/internal/cluster/replica"
-	"github.com/edgereel/edgereel/internal/cluster/shardsettings"
 	"github.com/edgereel/edgereel/node/internal/casino/brands"
 	"github.com/edgereel/edgereel/node/internal/cluster/settingsync"
 	"github.com/edgereel/edgereel/node/internal/games/catalog"
@@ -81,10 +80,12 @@ func (n *Node) profileInReplicas(operator string) (profile *wallet.Operator) {
 
 // profileInAllShards returns nil only if every shard's leader lacks the operator.
 func (n *Node) profileInAllShards(ctx context.Context, operator string) (*wallet.Operator, error) {
-	all, err := n.shardSettings().Read(ctx)
-	return shardsettings.Merge(all...).Operators[operator], err
+	return n.shardSettings().Profile(ctx, operator)
 }
 
 func (n *Node) shardSettings() settingsync.Service {
-	return settingsync.Service{Node: n.cfg.Node, Replicas: n.replicas, Shards: n.shardIDs, LeaderOf: n.roster.LeaderOf, Mesh: n.rpc}
+	return settingsync.Service{
+		Node: n.cfg.Node, Replicas: n.replicas, Shards: n.shardIDs, LeaderOf: n.roster.LeaderOf, Mesh: n.rpc,
+		Count: func() int { return len(n.registry.State().Games()) + len(n.registry.State().Operators()) },
+	}
 }

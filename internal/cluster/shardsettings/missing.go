@@ -66,7 +66,10 @@ func missingGames(sh *wallet.Shard, want Settings, meta wallet.Meta, quarantines
 	if len(want.Games) == 0 {
 		return nil
 	}
-	held := gamesOf(sh)
+	held := gamesOf(sh, func(game string) bool {
+		_, wanted := want.Games[game]
+		return wanted
+	})
 	barred := func(b *wallet.Build) bool { return b != nil && slices.Contains(quarantines, b.Digest) }
 	for _, name := range slices.Sorted(maps.Keys(want.Games)) {
 		game := want.Games[name]

@@ -39,10 +39,13 @@ type Game struct {
 }
 
 // Of returns a shard's settings, except for the blocks, which can be numerous.
-func Of(sh *wallet.Shard) Settings {
+func Of(sh *wallet.Shard) Settings { return WithGames(sh, func(string) bool { return true }) }
+
+// WithGames is like [Of], but has only the games for which keep returns true.
+func WithGames(sh *wallet.Shard, keep func(game string) bool) Settings {
 	s := Settings{
 		Version: sh.Head().Version, RequiresTokens: sh.RequiresTokens(), Quarantined: sh.Quarantined(),
-		Operators: map[string]*wallet.Operator{}, Games: gamesOf(sh),
+		Operators: map[string]*wallet.Operator{}, Games: gamesOf(sh, keep),
 	}
 	for _, profile := range sh.OperatorProfiles() {
 		profile.Meta = wallet.Meta{}
@@ -51,9 +54,12 @@ func Of(sh *wallet.Shard) Settings {
 	return s
 }
 
-func gamesOf(sh *wallet.Shard) map[string]Game {
+func gamesOf(sh *wallet.Shard, keep func(game string) bool) map[string]Game {
 	games := map[string]Game{}
 	for _, entry := range sh.Games() {
+		if !keep(entry.Game) {
+			continue
+		}
 		release, halted := sh.ReleaseOf(entry.Game)
 		release.Meta, entry.Meta = wallet.Meta{}, wallet.Meta{}
 		games[entry.Game] = Game{Release: release, Entry: entry, Halted: halted}

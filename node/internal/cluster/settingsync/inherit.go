@@ -14,8 +14,11 @@ import (
 // Inherit gives a new shard the settings of the others. It gets every halt and quarantine that
 // any of them has. It needs every shard's leader, and is safe to retry.
 func (s Service) Inherit(ctx context.Context, shard uint32) error {
-	if _, err := s.ask(ctx, request{Shard: shard, Inherit: true}); err != nil {
-		return err
+	parts := uint32(1 + s.Count()/perPart)
+	for part := range parts {
+		if _, err := s.ask(ctx, request{Shard: shard, Inherit: true, selection: selection{Part: part, Parts: parts}}); err != nil {
+			return err
+		}
 	}
 	// Each page of blocks has a call of its own, so that their number cannot exceed a timeout.
 	for after := (wallet.Hash{}); ; {
@@ -31,10 +34,10 @@ func (s Service) Inherit(ctx context.Context, shard uint32) error {
 	}
 }
 
-// inherit copies the settings other than blocks.
-func (s Service) inherit(ctx context.Context, group *consensus.Group) error {
+// inherit copies the selected settings other than blocks.
+func (s Service) inherit(ctx context.Context, group *consensus.Group, some selection) error {
 	others := slices.DeleteFunc(slices.Clone(s.Shards()), func(id uint32) bool { return id == group.Shard() })
-	all, err := s.read(ctx, others)
+	all, err := s.read(ctx, others, some)
 	if err != nil {
 		return err
 	}

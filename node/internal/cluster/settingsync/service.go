@@ -32,9 +32,13 @@ type Service struct {
 	Shards   func() []uint32
 	LeaderOf func(shard uint32) string
 	Mesh     meshcall.Mesh
+	// Count returns about how many operators and games there are.
+	Count func() int
 }
 
 type request struct {
+	selection
+
 	Shard uint32 `json:"shard"`
 	// Inherit makes the shard adopt the settings of the others.
 	Inherit bool `json:"inherit,omitempty"`
@@ -43,18 +47,24 @@ type request struct {
 	BlocksAfter []byte `json:"blocks_after,omitempty"`
 }
 
-// Read returns the settings of all shards, without their blocks. After an error, it still returns
-// those of the shards that responded.
+// Read returns each shard's approval policy and operators. It may omit everything of an operator's
+// Settings but the revision and the currencies. After an error, it still returns what the other shards have.
 func (s Service) Read(ctx context.Context) ([]shardsettings.Settings, error) {
-	return s.read(ctx, s.Shards())
+	return s.read(ctx, s.Shards(), selection{Brief: true})
 }
 
-func (s Service) read(ctx context.Context, shards []uint32) ([]shardsettings.Settings, error) {
+// Profile returns an operator's whole profile. It returns nil without an error only if every shard lacks it.
+func (s Service) Profile(ctx context.Context, operator string) (*wallet.Operator, error) {
+	all, err := s.read(ctx, s.Shards(), selection{Operator: operator})
+	return shardsettings.Merge(all...).Operators[operator], err
+}
+
+func (s Service) read(ctx context.Context, shards []uint32, some selection) ([]shardsettings.Settings, error) {
 	all := make([]shardsettings.Settings, len(shards))
 	var calls errgroup.Group
 	for i, shard := range shards {
 		calls.Go(func() error {
-			ops, err := s.ask(ctx, request{Shard: shard})
+			ops, err := s.ask(ctx, request{Shard: shard, selection: some})
 			if err == nil {
 				all[i], err = shardsettings.FromOps(ops)
 			}
@@ -122,7 +132,7 @@ func (s Service) respond(ctx context.Context, req request) (_ []wallet.Op, err e
 	case req.Inherit && blocks:
 		return s.inheritBlocks(ctx, r.Group, req.BlocksAfter)
 	case req.Inherit:
-		return nil, s.inherit(ctx, r.Group)
+		return nil, s.inherit(ctx, r.Group, req.selection)
 	case blocks:
 		r.Group.View(func(sh *wallet.Shard) {
 			settings.Players, err = sh.PlayerBlocksAfter(wallet.Hash(req.BlocksAfter), pagePlayers)
@@ -132,6 +142,6 @@ func (s Service) respond(ctx context.Context, req request) (_ []wallet.Op, err e
 		}
 		return blocksPage(settings.Players, s.copied())
 	}
-	r.Group.View(func(sh *wallet.Shard) { settings = shardsettings.Of(sh) })
+	r.Group.View(func(sh *wallet.Shard) { settings = req.of(sh) })
 	return settings.Ops(s.copied())
 }
