@@ -103,7 +103,7 @@ func TestEveryFieldOfAShardIsClassified(t *testing.T) {
 			`cluster number epoch epochs seq chain nowMS anchorMS anchorBy setBackMS resumedMS guessed steps accounts books cash cashOrder expired checkpoints tallies pots claims readings demo
 			openRounds stateBytes stateBytesOf pins pinnedBy packedState applying work pack scratch slot fresh reading proposer sinceMS keysAdded`,
 		},
-		packed.Type:                          {"persons", "generations names wallets cashKeys keyFiles offloadedKeys keyCheck unlinked undone inRound inOutbox cashSinceMS"},
+		packed.Type:                          {"persons", "generations names wallets cashKeys keyFiles keyOrigins offloadedKeys keyCheck unlinked undone inRound inOutbox cashSinceMS"},
 		games.Type.Elem().Elem():             {"release halted", ""},
 		reflect.TypeFor[wallet.BlockState](): {"Blocked Records Tokens Number", "Seq"},
 	} {
