@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
+	"math"
 	"math/big"
 	"strconv"
 	"testing"
@@ -59,7 +60,7 @@ func exact(t *testing.T, take func(id, mode string) bool) {
 			}
 			t.Run(g.ID+"/"+mode.Name, func(t *testing.T) {
 				const stake = 10
-				got, err := proof.Exact(t.Context(), m, proof.ExactConfig{Mode: mode.Name, StakeMinor: stake})
+				got, err := proof.Exact(t.Context(), m, proof.ExactConfig{Mode: mode.Name, StakeMinor: stake, BreakdownLeaves: math.MaxUint64})
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -69,6 +70,7 @@ func exact(t *testing.T, take func(id, mode string) bool) {
 				if mode.RTPOptimal != "" && (got.RTPOptimal.FloatString(12) != mode.RTPOptimal || got.RTPWorst.FloatString(12) != mode.RTPWorst) {
 					t.Errorf("optimal %s, worst %s, the sheet says %s and %s", got.RTPOptimal.FloatString(12), got.RTPWorst.FloatString(12), mode.RTPOptimal, mode.RTPWorst)
 				}
+				checkBreakdown(t, g.ID, mode.Name, &got)
 				total, ok := new(big.Int).SetString(mode.DistributionTotal, 10)
 				if !ok || len(got.Wins) != len(mode.Distribution) {
 					t.Fatalf("%d prizes, the sheet has %d of %q", len(got.Wins), len(mode.Distribution), mode.DistributionTotal)

@@ -58,6 +58,14 @@ func (c *checker) exactConfig(s *modeState, stakeMinor int64) proof.ExactConfig 
 	return cfg
 }
 
+// breakdownLeaves limits an exact breakdown to what takes about a second. A larger mode gets a simulated one.
+func (c *checker) breakdownLeaves() uint64 {
+	if c.m == nil {
+		return 20_000 // books
+	}
+	return 10_000_000
+}
+
 // enumerate returns the enumeration at the stake with the given index in exactStakes.
 func (c *checker) enumerate(ctx context.Context, s *modeState, index int, limit time.Duration) (*enumeration, error) {
 	if index < len(s.Enumerations) {
@@ -65,6 +73,9 @@ func (c *checker) enumerate(ctx context.Context, s *modeState, index int, limit 
 	}
 	var done, known atomic.Uint64
 	cfg := c.exactConfig(s, c.exactStakes(s)[index])
+	if index == 0 {
+		cfg.BreakdownLeaves = c.breakdownLeaves()
+	}
 	cfg.Progress = func(d, k uint64) {
 		known.Store(k)
 		done.Store(d)
@@ -110,7 +121,7 @@ func (c *checker) exactMode(ctx context.Context, s *modeState, limit time.Durati
 		c.add(StageExact, "exact", name, Skip, []Figure{{"states", fmt.Sprint(res.States)}, {"leaves", fmt.Sprint(res.Leaves)}},
 			"mode %q has at least %d states and %d leaves, and exceeds the enumeration limit of %d leaves or the one on states; its statistics are simulated", name, res.States, res.Leaves, c.maxLeaves())
 	default:
-		s.exact = res
+		s.exact, r.Breakdown = res, res.Breakdown
 		r.Exact = exactFigures(res, r.CostMinor, r.StakeMinor)
 		r.Exact.DeclaredByGame = c.m != nil && c.m.Advises()
 		c.add(StageExact, "exact", name, Pass, []Figure{{"rtp", res.RTP.String()}}, "all %d leaves of %d states of mode %q were walked", res.Leaves, res.States, name)

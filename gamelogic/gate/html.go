@@ -23,6 +23,7 @@ func writeHTML(w io.Writer, r *Report) error {
 		"of":           func(r *Report, s Stage) []Result { return r.stage(s) },
 		"mark":         mark,
 		"ranges":       ranges,
+		"bars":         plotBreakdown,
 	}).Parse(page)
 	if err != nil {
 		return fmt.Errorf("gate: parse the report template: %w", err)

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/edgereel/edgereel/gamelogic"
+	"github.com/edgereel/edgereel/gamelogic/breakdown"
 )
 
 // ReportKind and ReportVersion identify the JSON format of a Report.
@@ -108,6 +109,8 @@ type Mode struct {
 	// HiddenDraws is "harmless" if the figures also hold for a player who knows the earlier draws
 	// of a round, and otherwise "secret". It is empty without choices, and up to v0.6.0.
 	HiddenDraws string `json:"hidden_draws,omitempty"`
+	// Breakdown is exact for a small mode, and otherwise covers some of the simulated rounds. It is nil up to v0.7.0.
+	Breakdown *breakdown.Parts `json:"breakdown,omitempty"`
 }
 
 // Strategies returns FixedStrategies, which is a pointer so that Mode stays comparable.

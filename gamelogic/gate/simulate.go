@@ -1,6 +1,7 @@
 package gate
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"math/rand/v2"
@@ -12,6 +13,9 @@ import (
 // diagnosticRounds is how far each mode is simulated if the game fails anyway, so that
 // one report shows all obvious faults.
 const diagnosticRounds = 2 * proof.BlockRounds
+
+// breakdownEvery is the number of blocks for each one whose presentations are read, which takes time.
+const breakdownEvery = 8
 
 // simulation is the state of a mode's simulation with the declared strategy.
 type simulation struct {
@@ -65,7 +69,7 @@ func (c *checker) reportRounds(s *modeState) {
 			return
 		}
 	}
-	s.tally = t
+	s.tally, r.Breakdown = t, cmp.Or(r.Breakdown, t.Total.Breakdown)
 	r.Simulated = measured(t, r.CostMinor, r.StakeMinor)
 	if s.exact == nil {
 		r.Simulated.RTPCI999[0], r.Simulated.RTPCI999[1] = c.interval(s, t)
@@ -93,6 +97,7 @@ func (c *checker) playBlock(ctx context.Context, s *modeState, r *run, index int
 	b := &playedBlock{}
 	cfg := c.simulateConfig(s, r)
 	cfg.Observe = b.observe
+	cfg.Breakdown = !c.measuring && index%breakdownEvery == 0 && (s.exact == nil || s.exact.Breakdown == nil)
 	ctx, b.paths = c.branch(ctx)
 	b.block, b.err = proof.PlayBlock(ctx, c.game, cfg, index)
 	return b

@@ -166,6 +166,9 @@ func pool(r, x *proof.SimulateResult) {
 	r.SD = math.Sqrt(((a-1)*r.SD*r.SD + (b-1)*x.SD*x.SD + a*b/n*apart*apart) / (n - 1))
 	r.RTP, r.HitFrequency, r.FeatureFrequency = mean(r.RTP, x.RTP), mean(r.HitFrequency, x.HitFrequency), mean(r.FeatureFrequency, x.FeatureFrequency)
 	r.RTPCI99 = [2]float64{r.RTP - z99*r.SE, r.RTP + z99*r.SE}
+	if r.Breakdown == nil || x.Breakdown != nil && x.Breakdown.Rounds > r.Breakdown.Rounds {
+		r.Breakdown = x.Breakdown
+	}
 	r.FuelMax, r.MaxWinX = max(r.FuelMax, x.FuelMax), max(r.MaxWinX, x.MaxWinX)
 }
 

@@ -16,15 +16,16 @@ import (
 
 // block holds the totals of a block of rounds, in the form stored in a checkpoint.
 type block struct {
-	Rounds   uint64 `json:"rounds"`
-	Won      sum    `json:"won_minor"`
-	Squares  sum    `json:"won_squared"`
-	Hits     uint64 `json:"hits"`     // rounds that pay
-	Features uint64 `json:"features"` // rounds of more than one step, apart from a table's collect
-	Most     int64  `json:"most_minor"`
-	Fuel     int64  `json:"fuel_max"` // most fuel used by one step
-	Digest   string `json:"digest"`   // SHA-256, hexadecimal
-	Nets     *nets  `json:"nets,omitempty"`
+	Rounds   uint64     `json:"rounds"`
+	Won      sum        `json:"won_minor"`
+	Squares  sum        `json:"won_squared"`
+	Hits     uint64     `json:"hits"`     // rounds that pay
+	Features uint64     `json:"features"` // rounds of more than one step, apart from a table's collect
+	Most     int64      `json:"most_minor"`
+	Fuel     int64      `json:"fuel_max"` // most fuel used by one step
+	Digest   string     `json:"digest"`   // SHA-256, hexadecimal
+	Nets     *nets      `json:"nets,omitempty"`
+	Parts    *partTally `json:"parts,omitempty"`
 
 	hidden error // first replay mismatch; if set, the block is not checkpointed
 }
@@ -72,6 +73,10 @@ func (r *run) block(ctx context.Context, sim player, index int) (*block, error) 
 	buffer := make([]byte, 0, 12*1024)
 	s := r.newBlockRunner(sim, index)
 	s.restake = newRestake(r, index)
+	if r.cfg.Breakdown {
+		b.Parts = &partTally{Rounds: r.size(index)}
+		s.reader, s.parts = newWinReader(r.g, r.cfg.StakeMinor), b.Parts
+	}
 	if index == 0 {
 		var err error
 		if s.leakChecker, err = newLeakChecker(ctx, r.g); err != nil {
@@ -165,6 +170,7 @@ func (b *block) add(x *block) error {
 			return err
 		}
 	}
+	b.Parts = b.Parts.plus(x.Parts)
 	b.Rounds += x.Rounds
 	b.Hits += x.Hits
 	b.Features += x.Features

@@ -27,7 +27,9 @@ type blockRunner struct {
 	hidden      error        // first error from leakChecker or restake
 	done        uint64       // rounds finished before the current batch
 	stream      *gamelogic.Stream
-	spread      *spread // nil unless sampling is stratified
+	spread      *spread    // nil unless sampling is stratified
+	reader      *winReader // nil without a breakdown
+	parts       *partTally
 	opening     gamelogic.Step
 	step        gamelogic.Step
 	out         gamelogic.Outcome
@@ -85,6 +87,9 @@ func (s *blockRunner) round(number uint64, stakeMinor int64, played *Round) (err
 		}
 		s.fuel, played.DrawsMax = max(s.fuel, out.Fuel), max(played.DrawsMax, uint32(out.DrawCount))
 		s.restake.took(st, out)
+		if s.reader != nil {
+			s.reader.step(s.parts, st, out)
+		}
 		st.WonMinor += out.WinMinor
 		if steps == 1 {
 			if played.FirstMinor, err = s.asAtOpening(out.WinMinor, stakeMinor); err != nil {

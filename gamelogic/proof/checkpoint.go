@@ -22,7 +22,8 @@ type checkpoint struct {
 	Rounds      uint64         `json:"rounds"`
 	BlockRounds uint64         `json:"block_rounds"`
 	Strata      bool           `json:"strata,omitempty"`
-	Blocks      map[int]*block `json:"blocks"` // keyed by block number
+	Blocks      map[int]*block `json:"blocks"`          // keyed by block number
+	Parts       *partTally     `json:"parts,omitempty"` // of the full blocks
 }
 
 func (r *run) missing() []int {
@@ -69,6 +70,8 @@ func (r *run) resume() error {
 		return fmt.Errorf("%w: %s belongs to another simulation (module %.12s, mode %s, stake %d, seed %d)",
 			ErrCheckpoint, r.cfg.Checkpoint, c.Module, c.Mode, c.StakeMinor, c.Seed)
 	}
+	r.parts = r.parts.plus(c.Parts)
+	var unused bool
 	for i, b := range c.Blocks {
 		if b == nil || i < 0 || b.Rounds == 0 || b.Rounds > BlockRounds || len(b.Digest) != 64 {
 			return fmt.Errorf("%w: %s: block %d is corrupt", ErrCheckpoint, r.cfg.Checkpoint, i)
@@ -79,7 +82,12 @@ func (r *run) resume() error {
 		if i < len(r.blocks) && b.Rounds == r.size(i) {
 			r.blocks[i] = b
 			r.done += b.Rounds
+		} else if b.Rounds == BlockRounds {
+			unused = true
 		}
+	}
+	if unused { // the tally of a longer run cannot be divided
+		r.parts = nil
 	}
 	return nil
 }
@@ -90,7 +98,7 @@ func (r *run) save() error {
 		return nil
 	}
 	c := r.header()
-	c.Blocks = make(map[int]*block)
+	c.Blocks, c.Parts = make(map[int]*block), r.parts
 	for i, b := range r.blocks {
 		if b != nil && b.hidden == nil {
 			c.Blocks[i] = b

@@ -9,6 +9,7 @@ import (
 	"runtime"
 
 	"github.com/edgereel/edgereel/gamelogic"
+	"github.com/edgereel/edgereel/gamelogic/breakdown"
 	"github.com/edgereel/edgereel/gamelogic/table"
 )
 
@@ -30,6 +31,9 @@ type ExactConfig struct {
 	// MaxTerms limits the work of computing the distribution of wins, which is omitted
 	// if it needs more terms; 0 means DefaultMaxTerms.
 	MaxTerms uint64
+	// BreakdownLeaves asks for ExactResult.Breakdown if the first estimate has at most this many draw
+	// sequences, or a table at most this many rows.
+	BreakdownLeaves uint64
 	// Workers is the number of parallel workers; 0 means GOMAXPROCS.
 	Workers int
 	// Survey, if not nil, is called once before the enumeration with a lower bound on
@@ -89,6 +93,8 @@ type ExactResult struct {
 	RTPOptimal, RTPWorst *big.Rat
 	// Playable is set together with RTPOptimal.
 	Playable *Playable
+	// Breakdown is nil unless ExactConfig.BreakdownLeaves asks for it.
+	Breakdown *breakdown.Parts `json:",omitempty"`
 }
 
 // Exact enumerates every sequence of draws for every state of a mode, every offered
@@ -101,7 +107,7 @@ func Exact(ctx context.Context, g gamelogic.Game, cfg ExactConfig) (ExactResult,
 		return res, err
 	}
 	if t, ok := g.(*table.Game); ok {
-		return exactTable(res, t, cfg)
+		return exactTable(ctx, res, t, cfg, cost)
 	}
 	m, ok := g.(*gamelogic.Module)
 	if !ok {
@@ -115,6 +121,9 @@ func Exact(ctx context.Context, g gamelogic.Game, cfg ExactConfig) (ExactResult,
 	}
 	if cfg.Survey != nil {
 		cfg.Survey(res.Size)
+	}
+	if cfg.BreakdownLeaves > 0 && res.Leaves <= cfg.BreakdownLeaves {
+		w.reader = newWinReader(m, cfg.StakeMinor)
 	}
 	if err := w.all(ctx); err != nil {
 		if errors.Is(err, ErrTooLarge) {

@@ -78,7 +78,7 @@ func (s *Series) Add(b *Block) (res SimulateResult, err error) {
 	raw, _ := hex.DecodeString(b.totals.Digest) // PlayBlock encoded it
 	_, _ = h.Write(raw)                         // writing to a hash never fails
 	res = s.Totals.figures(b.run.costMinor)
-	res.ModuleDigest, res.Largest = b.run.g.Digest(), s.Largest
+	res.ModuleDigest, res.Largest, res.Breakdown = b.run.g.Digest(), s.Largest, b.run.breakdown(s.Totals.Parts)
 	h.Sum(res.OutcomeDigest[:0])
 	s.Hash, err = h.MarshalBinary()
 	return res, err

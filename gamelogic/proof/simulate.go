@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/gamelogic"
+	"github.com/edgereel/edgereel/gamelogic/breakdown"
 )
 
 // BlockRounds is the number of consecutive rounds that draw from one random stream. It
@@ -40,6 +41,8 @@ type SimulateConfig struct {
 	// the RTP more precisely from the same number of rounds. It changes which rounds a
 	// seed produces.
 	Strata bool
+	// Breakdown asks for SimulateResult.Breakdown. It does not affect the other figures.
+	Breakdown bool
 	// Workers is the number of parallel workers; 0 means GOMAXPROCS. It does not
 	// affect the result.
 	Workers int
@@ -86,6 +89,8 @@ type SimulateResult struct {
 	OutcomeDigest [32]byte
 	// Largest is the round that paid MaxWinX.
 	Largest WinningRound
+	// Breakdown covers the blocks that were played with SimulateConfig.Breakdown. It is nil if there are none.
+	Breakdown *breakdown.Parts
 }
 
 // Simulate plays random rounds with the module's declared strategy
@@ -173,6 +178,8 @@ type run struct {
 	costMinor int64    // cost of one round
 	blocks    []*block // nil: not played yet
 	done      uint64   // rounds of finished blocks
+	// parts holds the tallies of the full blocks, so that memory and checkpoint do not need one for each.
+	parts *partTally
 }
 
 // finished is a worker's result for one block.
@@ -201,6 +208,9 @@ func (r *run) play(ctx context.Context) error {
 		if f.err != nil {
 			cancel(f.err)
 			continue
+		}
+		if b := f.block; b.Rounds == BlockRounds && b.hidden == nil {
+			r.parts, b.Parts = r.parts.plus(b.Parts), nil
 		}
 		r.blocks[f.index] = f.block
 		r.done += f.block.Rounds
@@ -280,7 +290,7 @@ func (r *run) result(costMinor int64) (SimulateResult, error) {
 		h.Write(raw)
 	}
 	res := total.figures(costMinor)
-	res.ModuleDigest, res.Largest = r.g.Digest(), largest
+	res.ModuleDigest, res.Largest, res.Breakdown = r.g.Digest(), largest, r.breakdown(total.Parts.plus(r.parts))
 	h.Sum(res.OutcomeDigest[:0])
 	return res, nil
 }

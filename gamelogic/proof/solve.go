@@ -51,6 +51,11 @@ func (w *walk) solve(ctx context.Context, res *ExactResult, costMinor int64) err
 	if most, ok := w.maxWin(nil); ok {
 		res.MaxWinAnyX = per(new(big.Rat).SetInt64(most))
 	}
+	if w.reader != nil {
+		if res.Breakdown, err = w.breakdown(ctx, declared, costMinor); err != nil {
+			return err
+		}
+	}
 	res.Wins, res.WhyNoWins = w.distribution(declared)
 	if !slices.ContainsFunc(w.positions, func(p *position) bool { return len(p.actions) > 1 }) {
 		return nil

@@ -1,6 +1,7 @@
 package proof
 
 import (
+	"context"
 	"math/big"
 
 	"github.com/edgereel/edgereel/gamelogic/table"
@@ -8,7 +9,7 @@ import (
 
 // exactTable returns a table game's figures as an ExactResult. The result has a single
 // round state, and counts each table row as one draw sequence.
-func exactTable(res ExactResult, g *table.Game, cfg ExactConfig) (ExactResult, error) {
+func exactTable(ctx context.Context, res ExactResult, g *table.Game, cfg ExactConfig, costMinor int64) (ExactResult, error) {
 	sum, err := g.Exact(cfg.Mode)
 	if err != nil {
 		return res, err
@@ -29,6 +30,11 @@ func exactTable(res ExactResult, g *table.Game, cfg ExactConfig) (ExactResult, e
 			WinMinor:    win.Quo(win, big.NewInt(100)).Int64(),
 			Probability: new(big.Rat).SetFrac(new(big.Int).SetUint64(p.Weight), total),
 		})
+	}
+	if res.Leaves <= cfg.BreakdownLeaves {
+		if res.Breakdown, err = tableBreakdown(ctx, g, cfg, sum.TotalWeight, costMinor); err != nil {
+			return res, err
+		}
 	}
 	if cfg.Progress != nil {
 		cfg.Progress(res.Leaves, res.Leaves)

@@ -38,7 +38,8 @@ type action struct {
 	refusalFuel int64
 	leaves      uint64 // number of draw sequences, or its lowest estimate until they are enumerated
 	counts      map[outcome]uint64
-	edges       []edge // in no particular order
+	edges       []edge      // in no particular order
+	parts       partsByOdds // nil unless the breakdown needs them
 
 	hasChoices bool
 	seen       []seenEdge // the outcomes after which the player's moves matter; see walk.observe
@@ -98,6 +99,7 @@ type walk struct {
 	// sampledLeaves is the survey's lower bound on the number of draw sequences.
 	sampledLeaves uint64
 	observer      *observer     // nil unless presentations are recorded
+	reader        *winReader    // nil without a breakdown
 	moves         atomic.Uint64 // actions of all positions
 	refusals      uint64        // those of them that the module refuses; it changes only between batches
 	// begun is the size before an unfinished batch, or zero. How far that batch got depends on the workers.

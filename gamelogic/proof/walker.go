@@ -59,6 +59,10 @@ func (x *walker) branch(ctx context.Context, b branch) error {
 	}
 	st := x.step(b.a, x.w.stateOf(b.a))
 	x.last, x.run, x.state, x.offered = outcome{}, 0, x.state[:0], nil
+	var parts partsByOdds
+	if x.tallies(b.a) {
+		parts = partsByOdds{}
+	}
 	for n := 1; ; n++ {
 		st.Draws = x.script.Step(x.values)
 		if err := x.sim.PlayInto(&st, &x.out); err != nil {
@@ -67,6 +71,9 @@ func (x *walker) branch(ctx context.Context, b branch) error {
 		log := st.Draws.Log()
 		if err := x.count(b.a, log); err != nil {
 			return err
+		}
+		if parts != nil {
+			x.tally(&st, parts)
 		}
 		if x.leaves++; x.leaves == reportEvery {
 			if err := x.report(ctx); err != nil {
@@ -81,6 +88,7 @@ func (x *walker) branch(ctx context.Context, b branch) error {
 		if !b.advance(x.values, log) {
 			x.flush()
 			x.w.collect(b.a, x.counts)
+			x.w.collectParts(b.a, parts)
 			clear(x.counts)
 			return nil
 		}

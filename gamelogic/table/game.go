@@ -156,7 +156,11 @@ func (g *Game) Book(mode string, id uint64) ([][]byte, error) {
 	if at < 0 {
 		return nil, fmt.Errorf("%w: %d in mode %s", ErrNoBook, id, mode)
 	}
-	parts := make([][]byte, m.rows[at].parts)
+	return g.readParts(m, at)
+}
+
+func (g *Game) readParts(m *mode, at int) (parts [][]byte, err error) {
+	parts = make([][]byte, m.rows[at].parts)
 	for i := range parts {
 		if parts[i], err = g.read(m, m.rows[at].part+uint32(i)); err != nil {
 			return nil, err

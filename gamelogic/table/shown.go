@@ -36,13 +36,7 @@ func (g *Game) CheckShownWithProgress(ctx context.Context, progress func(done, t
 		total += uint64(len(m.rows))
 	}
 	for _, m := range g.modes {
-		order := make([]int, len(m.rows))
-		for at := range order {
-			order[at] = at
-		}
-		// Visit the rows in file order, so that each block is decompressed only once.
-		slices.SortFunc(order, func(a, b int) int { return cmp.Compare(m.rows[a].part, m.rows[b].part) })
-		for _, at := range order {
+		for _, at := range m.fileOrder() {
 			if ctx.Err() != nil {
 				return context.Cause(ctx)
 			}
@@ -55,6 +49,37 @@ func (g *Game) CheckShownWithProgress(ctx context.Context, progress func(done, t
 			if err := g.checkRow(m, &m.rows[at]); err != nil {
 				return err
 			}
+		}
+	}
+	return nil
+}
+
+// fileOrder lists the rows so that each block is decompressed only once.
+func (m *mode) fileOrder() []int {
+	order := make([]int, len(m.rows))
+	for at := range order {
+		order[at] = at
+	}
+	slices.SortFunc(order, func(a, b int) int { return cmp.Compare(m.rows[a].part, m.rows[b].part) })
+	return order
+}
+
+// WinningBooks calls visit with the presentations of each row of a mode that can be drawn and pays.
+func (g *Game) WinningBooks(ctx context.Context, mode string, visit func(prize Prize, parts [][]byte)) error {
+	m, err := g.mode(mode)
+	if err != nil {
+		return err
+	}
+	for _, at := range m.fileOrder() {
+		if ctx.Err() != nil {
+			return context.Cause(ctx)
+		}
+		if prize := (Prize{m.rows[at].payoutX100, m.weight(at)}); prize.PayoutX100 > 0 && prize.Weight > 0 {
+			parts, err := g.readParts(m, at)
+			if err != nil {
+				return fmt.Errorf("mode %s, book %d: %w", m.Name, m.rows[at].id, err)
+			}
+			visit(prize, parts)
 		}
 	}
 	return nil

@@ -10,6 +10,7 @@ import (
 
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/studio"
 	"github.com/edgereel/edgereel/gamelogic"
+	"github.com/edgereel/edgereel/gamelogic/breakdown"
 	"github.com/edgereel/edgereel/gamelogic/gate"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
@@ -47,6 +48,10 @@ func studioOutputs() map[string]any {
 			MaxWinX: &one, RTPDeclared: &half, RTPDeclaredNum: "1", RTPDeclaredDen: "2", RTPOptimal: &three, RTPOptimalNum: "3", RTPOptimalDen: "4",
 			RTPWorst: &half, RTPWorstNum: "1", RTPWorstDen: "2", States: 2, Leaves: 12, Countable: true,
 			Wins: []studio.ExactWin{{WinMinor: 0, Num: "1", Den: "2"}, {WinMinor: 1, Num: "1", Den: "2"}},
+			Breakdown: &breakdown.Parts{
+				RTP: 0.5, Features: []breakdown.Feature{{Feature: "base", RTP: 0.5, Hits: 0.5}},
+				Symbols: []breakdown.Symbol{{Symbol: "bell", Count: 3, RTP: 0.5, Hits: 0.5}},
+			},
 		},
 		"studio-check": exampleGateReport(),
 	}

@@ -5,8 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"math/big"
 
+	"github.com/edgereel/edgereel/gamelogic/breakdown"
 	"github.com/edgereel/edgereel/gamelogic/proof"
 )
 
@@ -61,6 +63,8 @@ type ExactReport struct {
 	Wins []ExactWin `json:"wins,omitempty"`
 	// NoWins says why the distribution is missing.
 	NoWins string `json:"no_wins,omitempty"`
+	// Breakdown: the RTP by feature, and by symbol and count.
+	Breakdown *breakdown.Parts `json:"breakdown"`
 }
 
 // ExactOpening holds the exact figures for the first step of a round.
@@ -87,7 +91,8 @@ func (*Exact) Help() string {
 code as real play, and prints exact fractions. The figures assume the module's
 declared strategy, or the first offered action if it has none. If the player has
 choices, the RTP of the best and worst strategies is printed too. The estimated
-size is shown before the enumeration starts.
+size is shown before the enumeration starts. Two tables break the RTP down by
+feature, and by symbol and count.
 
 The module runs locally and does not need to be approved.
 
@@ -109,7 +114,7 @@ func (e *Exact) Do(ctx context.Context, out io.Writer, p *Progress) error {
 	var res proof.ExactResult
 	if err == nil {
 		res, err = proof.Exact(ctx, m, proof.ExactConfig{
-			Mode: e.Mode, StakeMinor: stakeMinor, MaxLeaves: uint64(e.MaxLeaves), Opening: true, Progress: p.tell,
+			Mode: e.Mode, StakeMinor: stakeMinor, MaxLeaves: uint64(e.MaxLeaves), Opening: true, BreakdownLeaves: math.MaxUint64, Progress: p.tell,
 			Survey: func(s proof.Size) {
 				p.say("at least %d states and %d leaves to walk", s.States, s.Leaves)
 			},
@@ -155,7 +160,7 @@ func newExactReport(mode string, stakeMinor int64, res *proof.ExactResult) *Exac
 		Schema: 1, ModuleDigest: digestText(res.ModuleDigest), Mode: mode, StakeMinor: stakeMinor,
 		RTP: float(res.RTP), HitFrequency: float(res.HitFrequency), SD: root(res.Variance), MaxWinX: float(res.MaxWinX),
 		RTPOptimal: float(res.RTPOptimal), RTPWorst: float(res.RTPWorst),
-		States: res.States, Leaves: res.Leaves, Countable: res.Countable, OnlyBounds: !res.Solved(),
+		States: res.States, Leaves: res.Leaves, Countable: res.Countable, OnlyBounds: !res.Solved(), Breakdown: res.Breakdown,
 	}
 	r.RTPNum, r.RTPDen = fraction(res.RTP)
 	r.HitFrequencyNum, r.HitFrequencyDen = fraction(res.HitFrequency)
@@ -208,7 +213,7 @@ func (r *ExactReport) print(out io.Writer, res *proof.ExactResult) error {
 	for _, w := range res.Wins {
 		_, err = fmt.Fprintf(out, "win            %12d = %s × the stake  %s = %.12g\n", w.WinMinor, exactly(big.NewRat(w.WinMinor, r.StakeMinor)), w.Probability.RatString(), *float(w.Probability))
 	}
-	return err
+	return errors.Join(err, r.Breakdown.WriteText(out))
 }
 
 // percent formats r as a percentage with ten decimal places, as PAR sheets do.

@@ -7,6 +7,7 @@ import (
 	"io"
 
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/cputime"
+	"github.com/edgereel/edgereel/gamelogic/breakdown"
 	"github.com/edgereel/edgereel/gamelogic/proof"
 )
 
@@ -41,6 +42,8 @@ type SimulateReport struct {
 	RoundsPerCPUSecond float64    `json:"rounds_per_cpu_second"` // speed of this run; all other figures are the same on any machine
 	OutcomeDigest      string     `json:"outcome_digest"`        // SHA-256 of the simulation's parameters and every round in order
 	RepeatLargest      string     `json:"repeat_largest"`        // the command that plays the round with the largest win
+	// Breakdown: the RTP by feature, and by symbol and count.
+	Breakdown *breakdown.Parts `json:"breakdown"`
 }
 
 // Help is shown by --help.
@@ -48,7 +51,8 @@ func (*Simulate) Help() string {
 	return `Plays random rounds on all cores, with the same code as real play and the
 module's declared strategy. The module runs locally and does not need to be
 approved. It prints a command that repeats the round with the largest win, or a
-round that fails.
+round that fails. Two tables break the RTP down by feature, and by symbol and
+count.
 
 Examples:
   edgereel studio simulate game.wasm --mode base
@@ -65,7 +69,7 @@ func (s *Simulate) Do(ctx context.Context, out io.Writer, p *Progress) error {
 	var res proof.SimulateResult
 	cfg := proof.SimulateConfig{
 		Mode: s.Mode, StakeMinor: stakeMinor, Rounds: uint64(s.Rounds), Seed: s.Seed, Checkpoint: s.Resume,
-		CPUTime: cputime.Used, Progress: p.tell,
+		CPUTime: cputime.Used, Progress: p.tell, Breakdown: true,
 	}
 	if err == nil {
 		res, err = proof.Simulate(ctx, m, cfg)
@@ -87,7 +91,7 @@ func (s *Simulate) Do(ctx context.Context, out io.Writer, p *Progress) error {
 		Schema: 1, ModuleDigest: digestText(res.ModuleDigest), Mode: s.Mode, StakeMinor: stakeMinor, Seed: s.Seed,
 		Rounds: res.Rounds, RTP: res.RTP, RTPCI99: res.RTPCI99, HitFrequency: res.HitFrequency, SD: res.SD, MaxWinX: res.MaxWinX,
 		FeatureFrequency: res.FeatureFrequency, FuelMax: res.FuelMax, RoundsPerCPUSecond: res.RoundsPerCPUSecond, OutcomeDigest: digestText(res.OutcomeDigest),
-		RepeatLargest: repeat.command(largest),
+		RepeatLargest: repeat.command(largest), Breakdown: res.Breakdown,
 	}
 	if s.JSON {
 		return printJSON(out, r)
@@ -106,5 +110,8 @@ outcomes           %s
 To repeat the largest win: %s
 `, r.ModuleDigest, r.Rounds, 100*r.RTP, 100*r.RTPCI99[0], 100*r.RTPCI99[1], declared.RTP, r.HitFrequency, r.SD, r.MaxWinX,
 		r.FeatureFrequency, r.FuelMax, r.RoundsPerCPUSecond, r.OutcomeDigest, r.RepeatLargest)
-	return err
+	if b := r.Breakdown; b == nil || b.Rounds < r.Rounds {
+		p.say("the checkpoint has no breakdown of its rounds, so the tables leave them out: delete it to get one of all rounds")
+	}
+	return errors.Join(err, r.Breakdown.WriteText(out))
 }

@@ -1,0 +1,106 @@
+package proof_test
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"path/filepath"
+	"reflect"
+	"testing"
+
+	"github.com/edgereel/edgereel/gamelogic"
+	"github.com/edgereel/edgereel/gamelogic/breakdown"
+	"github.com/edgereel/edgereel/gamelogic/internal/tiny"
+	"github.com/edgereel/edgereel/gamelogic/proof"
+)
+
+// showing is a game that pays one stake in every round, whatever it shows.
+type showing struct {
+	reels
+	shown func(draw uint64) string
+}
+
+func (g showing) Play(_ context.Context, s gamelogic.Step) (gamelogic.Outcome, error) {
+	if err := s.Draws.Claim(g.Digest()); err != nil {
+		return gamelogic.Outcome{}, err
+	}
+	n, err := s.Draws.Draw64(1 << 20)
+	return gamelogic.Outcome{Closed: true, WinMinor: s.StakeMinor, Presentation: []byte(g.shown(n))}, err
+}
+
+func (g showing) Replay(ctx context.Context, s gamelogic.Step) (gamelogic.Outcome, error) {
+	return g.Play(ctx, s)
+}
+
+func simulatedParts(t *testing.T, g gamelogic.Game, cfg proof.SimulateConfig) *breakdown.Parts {
+	t.Helper()
+	cfg.Mode, cfg.StakeMinor, cfg.Breakdown = "base", 100, true
+	res, err := proof.Simulate(t.Context(), g, cfg)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return res.Breakdown
+}
+
+func TestBreakdown_ReadsOnlyTheListOfWins(t *testing.T) {
+	const none = "[{base 1 1}] [] 1"
+	for shown, want := range map[string]string{
+		``:                                none,
+		`not JSON`:                        none,
+		`{"wins":[{"symbol":"a","win":"5`: none,
+		`{"falls":[{"wins":[{"symbol":"a","win":"50"}]}],"note":"\"wins\":[{"}`:            none,
+		`{"wins":[{"symbol":"a","win":"-5"},{"win":"5"},{"symbol":{},"win":5},7,[]]}`:      none,
+		` { "wins" : [ { "symbol" : 7 , "count" : 3 , "win" : 25 } ] , "feature" : "x" } `: "[{x 1 1}] [{7 3 0.25 1}] 0.75",
+		`{"lines":[{"symbol":"\u00e9]","win":"50"},{"symbol":"é]","win":"100"}]}`:          "[{base 1 1}] [{é] 0 1.5 2}] -0.5",
+		`{"lines":10,"wins":[],"scatters":3,"scatter_win":"100"}`:                          "[{base 1 1}] [{scatter 3 1 1}] 0",
+	} {
+		b := simulatedParts(t, showing{shown: func(uint64) string { return shown }}, proof.SimulateConfig{Rounds: 10})
+		if got := fmt.Sprint(b.Features, b.Symbols, b.Unattributed); got != want {
+			t.Errorf("%s: %s, want %s", shown, got, want)
+		}
+	}
+}
+
+func TestBreakdown_TooManyNames(t *testing.T) {
+	g := showing{shown: func(n uint64) string { return fmt.Sprintf(`{"feature":"%d","wins":[{"symbol":%d,"win":1}]}`, n, n) }}
+	b := simulatedParts(t, g, proof.SimulateConfig{Rounds: 3000})
+	if got := fmt.Sprint(b.Features, b.Symbols, b.Unattributed); got != "[{all 1 1}] [] 1" {
+		t.Error(got)
+	}
+}
+
+func TestBreakdown_SurvivesACheckpoint(t *testing.T) {
+	g := showing{shown: func(n uint64) string { return []string{`{"wins":[{"symbol":"a","win":1}]}`, `{"feature":"b"}`}[n%2] }}
+	const rounds = proof.BlockRounds + 100
+	want := simulatedParts(t, g, proof.SimulateConfig{Rounds: rounds})
+	file := filepath.Join(t.TempDir(), "run.json")
+	simulatedParts(t, g, proof.SimulateConfig{Rounds: rounds - 50, Checkpoint: file})
+	for range 2 {
+		if got := simulatedParts(t, g, proof.SimulateConfig{Rounds: rounds, Checkpoint: file}); !reflect.DeepEqual(got, want) || got.Rounds != rounds {
+			t.Errorf("resumed: %+v, want %+v", got, want)
+		}
+	}
+	if got := simulatedParts(t, g, proof.SimulateConfig{Rounds: 10, Checkpoint: file}); got.Rounds != 10 {
+		t.Errorf("a shorter run: %+v", got)
+	}
+}
+
+func TestBreakdown_ExactFollowsCyclesAndTheDeclaredStrategy(t *testing.T) {
+	cycle := tiny.New(tiny.Keep(tiny.Draw(3)), tiny.If(tiny.Kept(), tiny.Open(tiny.Equal(tiny.Kept(), tiny.I32(1)), tiny.I32(7), 1<<1), tiny.Close(tiny.I32(0))))
+	cycle.Manifest.Modes[0].MaxWinX = 1000
+	second := doors()
+	second.Advise = tiny.I32(1<<5 | 2)
+	for want, g := range map[string]*tiny.Game{"[{bonus 0.667 0.667} {base 0.333 0.333}]": cycle, "[{bonus 0.900 0.100}]": second} {
+		res, err := proof.Exact(t.Context(), loadTiny(t, g), proof.ExactConfig{Mode: "base", StakeMinor: 3, BreakdownLeaves: math.MaxUint64})
+		if err != nil {
+			t.Fatal(err)
+		}
+		var got []string
+		for _, f := range res.Breakdown.Features {
+			got = append(got, fmt.Sprintf("{%s %.3f %.3f}", f.Feature, f.RTP, f.Hits))
+		}
+		if rtp, _ := res.RTP.Float64(); fmt.Sprint(got) != want || res.Breakdown.Unattributed != rtp {
+			t.Errorf("%+v, want %s", res.Breakdown, want)
+		}
+	}
+}
