@@ -47,3 +47,12 @@ test("a pot climbs to its committed amount, and falls at once", async () => {
   const committed = [200n, 200n, 200n, 200n, 400n, 300n, 50n];
   assert.equal(String(committed.map((amount, i) => ticker.shown(amount, 2500 * i))), "100,150,200,200,200,300,50");
 });
+
+test("a cluster has its own cells, and each screen of a tumble its own multipliers", () => {
+  const wins = [{ symbol: "a", count: 2, cells: JSON.parse('[[0,0],[1,0],[0,2],["1",1],7]'), win: "5" }];
+  const grid = gridOf("a b|wild b a");
+  const record = { grid, multipliers: [[1, 0, 3]], falls: [{ grid, multipliers: [[1, 1, 3], [9, 9, 2]] }], wins };
+  assert.deepEqual(winsOf("other", record), ["a 5: 0,0 1,0"]);
+  const { screens } = readRound("other", [stepOf(record)]);
+  assert.deepEqual(screens.map(({ multipliers }) => String([...multipliers])), ["1,0,×3", "1,1,×3"]);
+});

@@ -4,7 +4,7 @@ import type { Amount } from "@edgereel/client/page";
 import type { Screen } from "./presentation";
 import { box, gradient, type Pen, setFont } from "./sprite";
 import { shade } from "./symbols";
-import { type Cell, cellsOf } from "./wins";
+import { type Cell, cellsOf, type Grid } from "./wins";
 
 /** The grid's position, a cell's size and the frame's thickness, in pixels of the canvas. */
 export type Layout = Record<"left" | "top" | "width" | "height" | "rim" | "reels" | "rows", number>;
@@ -28,7 +28,10 @@ export function colourOf(n: number, won: boolean): string {
   return colours[n % colours.length] ?? "";
 }
 
-export function drawCabinet(pen: Pen, { width, height, rim, reels, rows }: Layout, hue: number): void {
+/** Returns the number of rows above a reel's first symbol, which centres a short reel. */
+export const indentOf = ({ rows }: Layout, reel: readonly string[] = []) => (rows - reel.length) / 2;
+
+export function drawCabinet(pen: Pen, { width, height, rim, reels, rows }: Layout, grid: Grid, hue: number): void {
   const [w, h] = [width * reels, height * rows];
   const fade = (...stops: number[]) => gradient(pen, 0, h, ...stops.map((light) => shade(`${hue} 60%`, light)));
   pen.fillStyle = fade(80, 42, 62, 30, 58);
@@ -36,19 +39,22 @@ export function drawCabinet(pen: Pen, { width, height, rim, reels, rows }: Layou
   pen.fillStyle = "#05060d";
   pen.fill(box(w / 2, h / 2, w + rim, h + rim, 1.9 * rim));
   pen.fillStyle = fade(7, 17, 7);
-  for (let reel = 0; reel < reels; reel++) pen.fill(box((reel + 0.5) * width, h / 2, width * 0.97, h, 1.5 * rim));
+  for (const [reel, { length }] of grid.entries()) {
+    pen.fill(box((reel + 0.5) * width, h / 2, width * 0.97, height * length, 1.5 * rim));
+  }
 }
 
 /** Dims the cells that did not win, and draws each win's frames, line and amount. */
 export function drawWins(
   pen: Pen,
-  { width, height }: Layout,
+  layout: Layout,
   { grid, wins }: Screen,
   won: boolean,
   money: (minor: Amount) => string,
 ): void {
+  const { width, height } = layout;
   const unit = Math.min(width, height) / 100;
-  const middle = ([reel, row]: Cell): Cell => [(reel + 0.5) * width, (row + 0.5) * height];
+  const middle = ([reel, row]: Cell): Cell => [(reel + 0.5) * width, (indentOf(layout, grid[reel]) + row + 0.5) * height];
   const card = (cell: Cell, gap: number) => box(...middle(cell), width - gap * unit, height - gap * unit, 10 * unit);
   const stroke = (path: Path2D, strokeStyle: string, thickness: number) => {
     Object.assign(pen, { strokeStyle, lineWidth: thickness * unit, lineJoin: "round", lineCap: "round" });
@@ -78,7 +84,7 @@ export function drawWins(
     const cell = cells.findLast((free) => winning.has(String(free)));
     if (!cell || !amount) continue;
     winning.delete(String(cell)); // a cell has space for one amount
-    const [text, x, y] = [money(amount), middle(cell)[0], cell[1] * height + size * 0.85];
+    const [text, x, y] = [money(amount), middle(cell)[0], middle(cell)[1] - height / 2 + size * 0.85];
     pen.fillStyle = colour;
     pen.fill(box(x, y, Math.min(width, pen.measureText(text).width + size), size * 1.5, size));
     pen.fillStyle = "#10162b";

@@ -4,7 +4,7 @@ import { type Amount, amountOf, fractionsOf, scaleAmount } from "@edgereel/clien
 import { expand as lanternWildReel } from "../../../games/lantern-ways/design.json";
 import { countOf, type Fields, fieldsOf, listOf, wordOf } from "./fields";
 import { familyOf, type Roles, rolesOf } from "./symbols";
-import { type Cell, cellsOf, type Grid, readWin, type Win } from "./wins";
+import { type Cell, cellsOf, type Grid, readCells, readWin, type Win } from "./wins";
 
 export interface Screen {
   grid: Grid;
@@ -14,6 +14,8 @@ export interface Screen {
   wildReel?: number;
   /** The values of held symbols, keyed by "reel,row". */
   captions?: Map<string, string>;
+  /** The multipliers of symbols, such as "×3", with the same keys. */
+  multipliers?: Map<string, string>;
 }
 
 export interface Presentation {
@@ -44,17 +46,19 @@ function amountIn(value: unknown, { unitStake = 0n, stakeMinor = 0n }: Scale): A
 }
 
 function readScreens(game: string, record: Fields, scale: Scale): Screen[] {
-  const listed = listOf(record.wins ?? record.lines, 100).map(fieldsOf);
+  const listed = listOf(record.wins ?? record.lines, 400).map(fieldsOf);
   const roles = rolesOf(game, record);
   const wildReel = familyOf(game) === "lantern-ways" && record.feature === "expanded" ? lanternWildReel : undefined;
   return [record, ...listOf(record.falls, 30).map(fieldsOf)].map((fields, i) => {
-    const grid = listOf(fields.grid, 12).map((reel) => (Array.isArray(reel) ? listOf(reel, 12) : [reel]).map(wordOf));
+    const grid = listOf(fields.grid, 32).map((reel) => (Array.isArray(reel) ? listOf(reel, 32) : [reel]).map(wordOf));
     const wins = listed.filter((win) => (win.tumble ?? 1) === i + 1);
     if (i === 0 && amountIn(record.scatter_win, scale)) {
       const scatters = grid.flat().filter((symbol) => roles.get(symbol) === "scatter");
       wins.push({ symbol: scatters[0] ?? "scatter", count: scatters.length, win: record.scatter_win });
     }
-    const screen = { grid, roles, wildReel };
+    const marked = readCells(grid, fields.multipliers).filter(([, , value]) => value > 1);
+    const multipliers = new Map(marked.map(([reel, row, value]) => [`${reel},${row}`, `×${value}`]));
+    const screen = { grid, roles, wildReel, multipliers };
     return { ...screen, wins: wins.map((win) => readWin(game, screen, win, amountIn(win.win, scale))) };
   });
 }
@@ -127,9 +131,9 @@ export function readRound(game: string, steps: readonly ShownStep[], format?: (m
 }
 
 /** Describes a screen for screen readers. */
-export function describe({ grid, captions }: Screen, reelWord: string, names?: ReadonlyMap<string, string>): string {
+export function describe({ grid, captions, multipliers }: Screen, reelWord: string, names?: ReadonlyMap<string, string>): string {
   const cell = (symbol: string, at: Cell) =>
-    `${names?.get(symbol) ?? symbol} ${captions?.get(String(at)) ?? ""}`.trim();
+    `${names?.get(symbol) ?? symbol} ${captions?.get(String(at)) ?? multipliers?.get(String(at)) ?? ""}`.trim();
   return grid
     .map((reel, i) => `${reelWord} ${i + 1}: ${reel.map((s, row) => cell(s, [i, row])).join(", ")}.`)
     .join(" ");

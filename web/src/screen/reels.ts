@@ -1,6 +1,6 @@
 import type { Amount } from "@edgereel/client/page";
 import { t } from "../play/texts";
-import { drawCabinet, drawWins, type Layout, layoutOf } from "./cabinet";
+import { drawCabinet, drawWins, indentOf, type Layout, layoutOf } from "./cabinet";
 import type { Screen } from "./presentation";
 import { drawSprite, type Pen } from "./sprite";
 import { hueOf, rolesOf, sampleOf, symbolsOf } from "./symbols";
@@ -124,18 +124,26 @@ export class Reels {
     pen.clearRect(0, 0, width, height);
     pen.save();
     pen.translate(layout.left, layout.top);
-    drawCabinet(pen, layout, hueOf(this.#game, this.#style.bonus));
+    drawCabinet(pen, layout, grid, hueOf(this.#game, this.#style.bonus));
     pen.beginPath();
     pen.rect(0, 0, layout.width * layout.reels, layout.height * layout.rows);
     pen.clip();
-    for (const reel of grid.keys()) this.#drawReel(pen, layout, reel, nowMS);
+    for (const [reel, symbols] of grid.entries()) {
+      pen.save();
+      pen.translate(0, Math.round(indentOf(layout, symbols) * layout.height));
+      pen.beginPath();
+      pen.rect(reel * layout.width, 0, layout.width, symbols.length * layout.height);
+      pen.clip();
+      this.#drawReel(pen, layout, reel, nowMS);
+      pen.restore();
+    }
     if (nowMS < Math.max(this.#stopMS + nextReelMS * (grid.length - 1), this.#fall.atMS + landMS)) this.#redraw();
     else drawWins(pen, layout, this.#screen, this.#won, this.#style.money);
     pen.restore();
   }
 
   #drawReel(pen: Pen, layout: Layout, reel: number, nowMS: number): void {
-    const { grid, captions, roles, wildReel } = this.#screen;
+    const { grid, captions, multipliers, roles, wildReel } = this.#screen;
     const symbols = grid[reel] ?? [];
     const put = (symbol: string, row: number, ribbon?: string) =>
       pen.drawImage(this.#sprite(symbol, ribbon, layout), reel * layout.width, Math.round(row * layout.height));
@@ -146,7 +154,8 @@ export class Reels {
       const remaining = Math.max(0, 1 - ((nowMS - this.#fall.atMS) / landMS) ** 2);
       for (const [row, symbol] of symbols.entries()) {
         const above = row - (symbols.length - kept.length);
-        const ribbon = reel === wildReel ? t("wild").toUpperCase() : captions?.get(`${reel},${row}`);
+        const caption = captions?.get(`${reel},${row}`) ?? multipliers?.get(`${reel},${row}`);
+        const ribbon = reel === wildReel ? t("wild").toUpperCase() : caption;
         put(wild && !roles.has(symbol) ? wild : symbol, row + ((kept[above] ?? above) - row) * remaining, ribbon);
       }
       return;

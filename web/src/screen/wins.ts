@@ -35,6 +35,15 @@ export function cellsOf(grid: Grid, matches: (symbol: string, reel: number) => b
   return grid.flatMap((symbols, reel) => symbols.flatMap((s, row): Cell[] => (matches(s, reel) ? [[reel, row]] : [])));
 }
 
+/** Reads a list of [reel, row] or [reel, row, value], and drops what is not on the grid. */
+export function readCells(grid: Grid, list: unknown): [...Cell, value: number][] {
+  return listOf(list, 128).flatMap((entry): [...Cell, number][] => {
+    const [reel, row, value] = listOf(entry, 3);
+    const onGrid = typeof reel === "number" && typeof row === "number" && grid[reel]?.[row] !== undefined;
+    return onGrid ? [[reel, row, countOf(value)]] : [];
+  });
+}
+
 export function readWin(
   game: string,
   screen: { grid: Grid; roles: Roles; wildReel?: number },
@@ -50,8 +59,10 @@ export function readWin(
     return s === symbol && (!line || reel < length);
   };
   const connected = rows.length > 0;
-  const cells = connected
+  const listed = readCells(grid, win.cells).map(([reel, row]): Cell => [reel, row]);
+  const found = connected
     ? cellsOf(grid, () => true).filter(([reel, row]) => wordOf(rows[reel]) === String(row))
     : cellsOf(grid, takesPart);
+  const cells = listed.length > 0 ? listed : found;
   return { symbol, count, line, ways, multiplier: countOf(win.multiplier), amount, cells, connected };
 }
