@@ -23,6 +23,15 @@ var files embed.FS
 // ErrUnknownLanguage means that there is no kit for the requested language.
 var ErrUnknownLanguage = errors.New("sdk: no kit for the language")
 
+// ErrUnknownTemplate means that the language has no such template.
+var ErrUnknownTemplate = errors.New("sdk: no such template")
+
+// Starter is the template that every language has, a game of three shells.
+const Starter = "shells"
+
+// Slots lists the further templates of the Rust kit.
+func Slots() []string { return []string{"lines", "ways", "cluster"} }
+
 // kits maps each language to its kit's embedded path and its path in a project.
 var kits = map[string]struct{ from, to string }{
 	"rust":           {"rust/src", "edgereel/src"},
@@ -38,16 +47,27 @@ func Languages() []string { return []string{"rust", "assemblyscript", "c", "go"}
 // a small game, its PAR sheet and a README. id is the game's ID and title is its
 // display name. Project does not validate either.
 func Project(language, id, title string) (map[string][]byte, error) {
+	return ProjectFrom(language, Starter, id, title)
+}
+
+// ProjectFrom is like Project, but starts from the given template.
+func ProjectFrom(language, template, id, title string) (map[string][]byte, error) {
 	kit, ok := kits[language]
 	if !ok {
 		return nil, fmt.Errorf("%w: %q, want one of %q", ErrUnknownLanguage, language, Languages())
 	}
 	out := map[string][]byte{}
 	renamed := strings.NewReplacer("my-game", id, "My Game", title)
-	for _, tree := range []struct {
+	trees := []struct {
 		from, to string
 		rename   bool
-	}{{"project/common", "", true}, {"project/" + language, "", true}, {kit.from, kit.to, false}} {
+	}{{kit.from, kit.to, false}, {"project/common", "", true}, {"project/" + language, "", true}, {"project/slots/common", "", true}, {"project/slots/" + template, "", true}}
+	if template == Starter {
+		trees = trees[:3]
+	} else if language != "rust" || !slices.Contains(Slots(), template) {
+		return nil, fmt.Errorf("%w: %q in %s", ErrUnknownTemplate, template, language)
+	}
+	for _, tree := range trees { // a later file replaces an earlier one
 		err := fs.WalkDir(files, tree.from, func(name string, entry fs.DirEntry, err error) error {
 			if err != nil || entry.IsDir() {
 				return err

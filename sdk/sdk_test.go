@@ -19,6 +19,9 @@ func TestProject(t *testing.T) {
 		"c":              {"game.c", "edgereel.h"},
 		"go":             {"go.mod", "main.go", "edgereel/edgereel.go", "edgereel/block.go", "edgereel/module.go", "edgereel/native.go"},
 	}
+	for _, name := range []string{"mod", "paytable", "round", "screen", "spin", "wins"} {
+		wants["rust"] = append(wants["rust"], "edgereel/src/slot/"+name+".rs")
+	}
 	for _, language := range sdk.Languages() {
 		files, err := sdk.Project(language, "owl-run", "Owl Run")
 		if err != nil {

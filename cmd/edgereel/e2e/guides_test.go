@@ -32,6 +32,10 @@ func TestGuideCommands(t *testing.T) {
 			if i > 0 {
 				tier.Long(t)
 			}
+			page := page
+			if i > 0 || tier.Size(true, false) { // the templates are for Rust, and take a minute to tune
+				page, _, _ = strings.Cut(page, "\n## Start from a slot\n")
+			}
 			followTutorial(t, bin, strings.NewReplacer("--lang "+languages[0], "--lang "+lang, sources[0], sources[i]).Replace(page))
 		})
 	}
@@ -61,7 +65,7 @@ func followTutorial(t *testing.T, bin, page string) {
 	for i, b := range blocks {
 		cmd := r.command(b)
 		cmd.Dir = dir
-		if strings.Contains(b.script, "studio build") {
+		if strings.Contains(b.script, "studio build") || strings.Contains(b.script, "cargo ") {
 			// Compilers keep their settings and caches in the real home directory.
 			cmd.Env = append(os.Environ(), "PATH="+filepath.Dir(bin)+string(os.PathListSeparator)+os.Getenv("PATH"))
 		}

@@ -24,6 +24,8 @@
 //! export_game!(Coin);
 //! ```
 //!
+//! The module [`slot`] has reels, lines, ways, clusters, tumbles and free spins.
+//!
 //! Validate the input before drawing, because a refusal after a draw is an incident.
 //! Amounts are integers in the units of [`Input::stake_minor`]. The ABI is specified in docs/reference/abi.md.
 
@@ -34,6 +36,7 @@ mod block;
 mod output;
 #[cfg(feature = "panic-message")]
 mod panic;
+pub mod slot;
 
 pub use block::{advise, manifest, play, Block};
 pub use output::{Answer, Name, Output};

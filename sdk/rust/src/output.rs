@@ -25,7 +25,7 @@ pub struct Output<'a> {
     state: usize,
 }
 
-/// A JSON string of at most 13 bytes. For fast copying it is stored with its
+/// A JSON string of at most 12 bytes. For fast copying it is stored with its
 /// quotes and a comma, and its length in the last byte.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(C, align(8))]
@@ -34,7 +34,7 @@ pub struct Name([u8; NAME]);
 const NAME: usize = 16;
 
 impl Name {
-    /// Creates a name, without escaping it. Meant for constants; panics above 13 bytes.
+    /// Creates a name, without escaping it. Meant for constants; panics above 12 bytes.
     pub const fn new(s: &str) -> Name {
         let (from, mut text, mut i) = (s.as_bytes(), [0; NAME], 0);
         text[0] = b'"';
@@ -310,4 +310,57 @@ fn digits(bytes: &mut [u8; SIZE], at: usize, mut v: u64) -> usize {
     let count = digits.len() - n;
     bytes[at..].iter_mut().zip(&digits[n..]).for_each(|(to, &from)| *to = from);
     count
+}
+
+// The rest of this file serves the module `slot`.
+
+impl Name {
+    /// Returns the name in its quotes.
+    #[inline(always)]
+    pub(crate) fn quoted(&self) -> &str {
+        core::str::from_utf8(&self.0[..self.0[NAME - 1] as usize]).unwrap_or_default()
+    }
+
+    /// Compares like `==`, but without a call.
+    #[inline(always)]
+    pub(crate) fn is(&self, other: Name) -> bool {
+        u128::from_le_bytes(self.0) == u128::from_le_bytes(other.0)
+    }
+}
+
+impl Output<'_> {
+    /// Returns the position of the next byte.
+    #[inline(always)]
+    pub(crate) fn position(&self) -> usize {
+        self.at
+    }
+
+    /// Returns how many more bytes the presentation can take.
+    #[inline(always)]
+    pub(crate) fn room(&self) -> usize {
+        (self.stop - self.at).saturating_sub(1)
+    }
+
+    /// Appends the lowest n of eight bytes.
+    #[inline(always)]
+    pub(crate) fn word(&mut self, bytes: u64, n: usize) {
+        self.bytes[self.at..self.at + 8].copy_from_slice(&bytes.to_le_bytes());
+        self.advance(n);
+    }
+
+    /// Moves what was written since position `from` back to position `to`, in front of what was there.
+    #[inline(always)]
+    pub(crate) fn move_back(&mut self, from: usize, to: usize) {
+        let n = self.at - from;
+        self.bytes.copy_within(to..self.at, to + n);
+        self.bytes.copy_within(self.at..self.at + n, to);
+    }
+
+    /// Like `state`, but for a step whose presentation is already written.
+    #[inline(always)]
+    pub(crate) fn state_in_front<const N: usize>(&mut self, state: [u8; N]) {
+        self.bytes.copy_within(HEADER..self.at, HEADER + N);
+        self.bytes[HEADER..HEADER + N].copy_from_slice(&state);
+        (self.at, self.stop, self.state) = (self.at + N, self.stop + N, N);
+    }
 }

@@ -19,10 +19,11 @@ var ErrUsage = errors.New("invalid argument")
 
 // Init holds the flags of `edgereel studio init`.
 type Init struct {
-	Name string `arg:"" help:"Id of the game, like owl-run."`
-	Lang string `help:"Language: ${enum}." enum:"rust,assemblyscript,c,go" required:""`
-	Dir  string `help:"Directory for the project, new or empty; default is NAME." placeholder:"D" type:"path"`
-	JSON bool   `help:"Print JSON, see docs/cli-json.md."`
+	Name     string `arg:"" help:"Id of the game, like owl-run."`
+	Lang     string `help:"Language: ${enum}." enum:"rust,assemblyscript,c,go" required:""`
+	Template string `help:"The game to start from: ${enum}. All but shells need --lang rust." enum:"shells,lines,ways,cluster" default:"shells"`
+	Dir      string `help:"Directory for the project, new or empty; default is NAME." placeholder:"D" type:"path"`
+	JSON     bool   `help:"Print JSON, see docs/cli-json.md."`
 }
 
 // InitReport is what --json prints.
@@ -38,10 +39,12 @@ type InitReport struct {
 func (*Init) Help() string {
 	return `Creates a project that is ready to build. It contains the kit for the language,
 a small game, its PAR sheet, and a README with the next commands. Nothing is
-downloaded. The directory must be new or empty.
+downloaded. The directory must be new or empty. In Rust, --template starts from a
+complete slot with free spins, a feature buy and rules.
 
 Examples:
   edgereel studio init --lang rust owl-run
+  edgereel studio init --lang rust --template cluster gem-fall
   edgereel studio init --lang c owl-run --dir games/owl --json`
 }
 
@@ -52,7 +55,10 @@ func (i *Init) Do(out io.Writer) error {
 	if !gameID.MatchString(i.Name) {
 		return fmt.Errorf("%w: %q is not a valid game id: use at most 63 lower-case letters, digits and dashes, starting with a letter", ErrUsage, i.Name)
 	}
-	files, err := sdk.Project(i.Lang, i.Name, title(i.Name))
+	files, err := sdk.ProjectFrom(i.Lang, cmp.Or(i.Template, sdk.Starter), i.Name, title(i.Name))
+	if errors.Is(err, sdk.ErrUnknownTemplate) {
+		return fmt.Errorf("%w: the template %s needs --lang rust", ErrUsage, i.Template)
+	}
 	if err != nil {
 		return err
 	}

@@ -1,0 +1,22 @@
+//! The usual mechanics of a slot. A step combines them in this order:
+//!
+//! 1. [`Round::read`] validates the input, and says whether this is a free spin.
+//! 2. [`Reels::spin`] or [`Screen::fill`] makes a screen, and [`Screen::draw_multipliers`] puts multipliers on it.
+//! 3. [`Screen::lines`], [`Screen::ways`], [`Screen::clusters`], [`Screen::anywhere`] and [`Screen::scatters`] find its wins.
+//! 4. [`Spin`] adds the wins up and writes the presentation. After a [`Screen::tumble`], repeat from 3.
+//! 5. [`Round::award`] adds free spins, and [`Spin::finish`] ends the step.
+//!
+//! Pays are in the units of the manifest's `unit_stake`, so at a unit stake of 100, a pay of 250 is 2.5 times the bet.
+//! The exact rules are in docs/reference/slot-kit.md.
+
+mod paytable;
+mod round;
+mod screen;
+mod spin;
+mod wins;
+
+pub use paytable::{by_count, Paytable, Role, Symbol};
+pub use round::{Limits, Round};
+pub use screen::{weighted, Cells, Reels, Screen};
+pub use spin::Spin;
+pub use wins::{Kind, Win};

@@ -1,0 +1,86 @@
+//! A round of a paid spin and the free spins that follow it, one step each.
+
+use crate::{Input, Refusal};
+
+/// The id of the game's only action.
+pub(super) const SPIN: u32 = 1;
+/// The manifest's `max_state`.
+const STATE: usize = 16;
+
+/// What the rounds of a game have in common.
+pub struct Limits {
+    /// For each mode, the free spins that a round starts with. A feature buy has some, and other modes have 0.
+    pub bought_spins: &'static [u16],
+    /// The most free spins of a round, including retriggers.
+    pub max_spins: u16,
+    /// The manifest's `max_win_x`. A round ends when it has won that many stakes.
+    pub max_win_x: i64,
+}
+
+/// The progress of a round. The manifest needs `"max_state":16` and the action `{"id":1,"name":"spin"}`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Round {
+    /// A number that the game keeps from one free spin to the next, such as a growing multiplier.
+    /// It starts at 0. The check also tries values that the game never wrote.
+    pub kept: u32,
+    free: bool,
+    pub(super) left: u16, // free spins after this step
+    awarded: u16,
+    max_spins: u16,
+    won: i64,
+    max_win: i64,
+}
+
+impl Round {
+    /// Validates a step's input and reads its state. Call it before the first draw.
+    #[inline(always)]
+    pub fn read(input: &Input, limits: &Limits) -> Result<Round, Refusal> {
+        let bought = *limits.bought_spins.get(input.mode as usize).ok_or(Refusal::BadInput)?;
+        if input.choice != 0 || input.stake_minor <= 0 || input.stake_minor > i64::MAX / limits.max_win_x {
+            return Err(Refusal::BadInput);
+        }
+        if input.action != SPIN {
+            return Err(Refusal::UnknownAction);
+        }
+        let (max_spins, max_win) = (limits.max_spins, input.stake_minor * limits.max_win_x);
+        if input.state.is_empty() {
+            let awarded = bought.min(max_spins);
+            return Ok(Round { kept: 0, free: awarded > 0, left: awarded.saturating_sub(1), awarded, max_spins, won: 0, max_win });
+        }
+        let state = u128::from_le_bytes(input.state.try_into().map_err(|_| Refusal::BadState)?);
+        let (left, awarded, kept, won) = (state as u16, (state >> 16) as u16, (state >> 32) as u32, (state >> 64) as i64);
+        if left == 0 || left > awarded || awarded > max_spins || won < 0 || won >= max_win {
+            return Err(Refusal::BadState);
+        }
+        Ok(Round { kept, free: true, left: left - 1, awarded, max_spins, won, max_win })
+    }
+
+    /// Reports whether this step is a free spin.
+    #[inline(always)]
+    pub fn is_free(&self) -> bool {
+        self.free
+    }
+
+    /// Starts or retriggers free spins, up to the limit of the round.
+    #[inline(always)]
+    pub fn award(&mut self, spins: u32) {
+        let more = spins.min((self.max_spins - self.awarded) as u32) as u16;
+        (self.left, self.awarded) = (self.left + more, self.awarded + more);
+    }
+
+    /// Adds a step's win. It returns the part within the maximum, and whether that was reached.
+    #[inline(always)]
+    pub(super) fn add(&mut self, win: i64) -> (i64, bool) {
+        let paid = win.min(self.max_win - self.won);
+        self.won += paid;
+        if self.won == self.max_win {
+            self.left = 0;
+        }
+        (paid, self.won == self.max_win)
+    }
+
+    #[inline(always)]
+    pub(super) fn state(&self) -> [u8; STATE] {
+        (self.left as u128 | (self.awarded as u128) << 16 | (self.kept as u128) << 32 | (self.won as u128) << 64).to_le_bytes()
+    }
+}

@@ -1,0 +1,199 @@
+//! Finds the wins of a screen.
+
+use super::{Cells, Paytable, Role, Screen, Symbol};
+
+/// What kind of win it is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Kind {
+    /// A payline, with its number from 1.
+    Line(u32),
+    /// A run of reels, with its number of ways.
+    Ways(u64),
+    /// A cluster, or symbols anywhere on the screen.
+    Group,
+}
+
+/// One win. A game may change it, or make its own, before [`Spin::pay`](super::Spin::pay).
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Win {
+    /// What kind of win it is.
+    pub kind: Kind,
+    /// The symbol that pays.
+    pub symbol: Symbol,
+    /// The number of reels of a line or of ways, and otherwise the number of cells.
+    pub count: u32,
+    /// The cells that take part, including wilds.
+    pub cells: Cells,
+    /// The pay from the paytable, for one way.
+    pub pay: u32,
+    /// The factor that applies to the pay.
+    pub multiplier: u32,
+}
+
+impl Win {
+    /// Returns the pay times the ways and the multiplier.
+    #[inline(always)]
+    pub fn amount(&self) -> i64 {
+        let one = self.pay as u64 * self.multiplier as u64;
+        let all = if let Kind::Ways(ways) = self.kind { one.saturating_mul(ways) } else { one };
+        all.min(i64::MAX as u64) as i64
+    }
+}
+
+/// For each bit of a symbol's index, the cells in which it is set.
+#[derive(Clone, Copy)]
+struct Planes<const REELS: usize, const ROWS: usize, const N: usize>([u128; 7]);
+
+impl<const REELS: usize, const ROWS: usize, const N: usize> Planes<REELS, ROWS, N> {
+    /// Enough bits that no symbol has them all set, as the cells below a short reel do.
+    const BITS: usize = (usize::BITS - N.leading_zeros()) as usize;
+
+    /// Returns the cells that show a symbol.
+    #[inline(always)]
+    fn of(&self, symbol: Symbol) -> Cells {
+        let mut cells = Screen::<REELS, ROWS>::ALL;
+        for bit in 0..Self::BITS {
+            cells &= self.0[bit] ^ ((symbol >> bit & 1) as u128).wrapping_sub(1);
+        }
+        Cells(cells)
+    }
+}
+
+impl<const REELS: usize, const ROWS: usize> Screen<REELS, ROWS> {
+    /// Returns the best win of each line, from the leftmost reel. A line lists its row on each reel.
+    /// The multipliers in a win are added.
+    #[inline(always)]
+    pub fn lines<'a, const N: usize>(&'a self, table: &'a Paytable<N>, lines: &'a [[u8; REELS]]) -> impl Iterator<Item = Win> + 'a {
+        lines.iter().zip(1..).filter_map(move |(line, number)| {
+            let first = self.reel(0)[line[0] as usize];
+            match table.roles[first as usize] {
+                Role::Plain => self.run(table, line, number, first),
+                Role::Wild => self.best_run(table, line, number),
+                Role::Scatter => None,
+            }
+        })
+    }
+
+    /// Tries every symbol on a line that starts with a wild. Of equal wins, the first in the paytable counts.
+    #[inline(never)]
+    fn best_run<const N: usize>(&self, table: &Paytable<N>, line: &[u8; REELS], number: u32) -> Option<Win> {
+        let symbols = (0..N as Symbol).filter(|&symbol| table.roles[symbol as usize] != Role::Scatter);
+        let wins = symbols.filter_map(|symbol| self.run(table, line, number, symbol));
+        wins.reduce(|best, win| if win.amount() > best.amount() { win } else { best })
+    }
+
+    /// Returns what a symbol wins on a line whose first cell matches it.
+    #[inline(always)]
+    fn run<const N: usize>(&self, table: &Paytable<N>, line: &[u8; REELS], number: u32, symbol: Symbol) -> Option<Win> {
+        let matches = |shown: Symbol| shown == symbol || table.roles[shown as usize] == Role::Wild;
+        let count = 1 + (1..REELS).take_while(|&reel| matches(self.reel(reel)[line[reel] as usize])).count();
+        let pay = table.pay(symbol, count as u32);
+        (pay > 0).then(|| {
+            let cells = (0..count).fold(Cells(0), |cells, reel| cells | Self::cell(reel, line[reel] as usize));
+            Win { kind: Kind::Line(number), symbol, count: count as u32, cells, pay, multiplier: self.multiplier_of(cells) }
+        })
+    }
+
+    /// Returns each symbol's win on neighbouring reels from the left, in any rows. A cell with a
+    /// multiplier counts as that many cells, so multipliers on different reels multiply.
+    #[inline(always)]
+    pub fn ways<'a, const N: usize>(&'a self, table: &'a Paytable<N>) -> impl Iterator<Item = Win> + 'a {
+        let (shown, wilds) = self.sorted(table);
+        let reaches = move |symbol, least: u32| {
+            let cells = (shown.of(symbol) | wilds).0;
+            (0..REELS).fold(true, |all, reel| all & ((reel >= least as usize) | (cells & Self::FIRST_REEL << (reel * ROWS) != 0)))
+        };
+        table.candidates(reaches).filter_map(move |symbol| {
+            let own = shown.of(symbol);
+            let (mut count, mut ways, mut cells, mut reel) = (0, 1u64, Cells(0), Self::FIRST_REEL);
+            while (own | wilds).0 & reel != 0 {
+                let here = (own | wilds) & Cells(reel);
+                let further: u32 = Self::places(here & self.multiplied()).map(|(reel, row)| self.multiplier(reel, row) - 1).sum();
+                ways = ways.saturating_mul((here.count() + further) as u64);
+                (count, cells, reel) = (count + 1, cells | here, reel << ROWS & Self::ALL);
+            }
+            let pay = if (cells & own).is_empty() { 0 } else { table.pay(symbol, count) };
+            (pay > 0).then_some(Win { kind: Kind::Ways(ways), symbol, count, cells, pay, multiplier: 1 })
+        })
+    }
+
+    /// Returns the win of each group of a symbol and wilds that touch at their sides. A wild can be
+    /// part of several clusters. The multipliers in a win are added.
+    #[inline(always)]
+    pub fn clusters<'a, const N: usize>(&'a self, table: &'a Paytable<N>) -> impl Iterator<Item = Win> + 'a {
+        let (shown, wilds) = self.sorted(table);
+        let possible = move |symbol, least| {
+            let cells = (shown.of(symbol) | wilds).0 & Self::ALL;
+            cells & if least > 1 { Self::neighbours(cells) } else { cells }
+        };
+        let mut symbols = table.candidates(move |symbol, least| possible(symbol, least).count_ones() >= least);
+        let (mut symbol, mut least, mut own, mut open) = (0, 0, 0, 0u128);
+        core::iter::from_fn(move || loop {
+            let seeds = open & own & Self::ALL;
+            if (seeds == 0) | ((open & Self::ALL).count_ones() < least) {
+                symbol = symbols.next()?;
+                least = table.pays[symbol as usize][0].0;
+                (own, open) = (shown.of(symbol).0, possible(symbol, least));
+                continue;
+            }
+            let mut cluster = seeds & seeds.wrapping_neg();
+            while Self::neighbours(cluster) & open & !cluster != 0 {
+                cluster |= Self::neighbours(cluster) & open;
+            }
+            open &= !cluster;
+            if let Some(win) = self.group(table, symbol, Cells(cluster)) {
+                return Some(win);
+            }
+        })
+    }
+
+    /// Returns the win of each symbol by its number on the whole screen, including wilds. The
+    /// multipliers in a win are added.
+    #[inline(always)]
+    pub fn anywhere<'a, const N: usize>(&'a self, table: &'a Paytable<N>) -> impl Iterator<Item = Win> + 'a {
+        let (shown, wilds) = self.sorted(table);
+        table.candidates(move |symbol, least| (shown.of(symbol) | wilds).count() >= least).filter_map(move |symbol| {
+            let own = shown.of(symbol);
+            self.group(table, symbol, own | wilds).filter(|_| !own.is_empty())
+        })
+    }
+
+    /// Returns the win of a symbol by its number on the whole screen, without wilds. Its `count`
+    /// is also set if its pay is 0, for [`Round::award`](super::Round::award).
+    #[inline(always)]
+    pub fn scatters<const N: usize>(&self, table: &Paytable<N>, symbol: Symbol) -> Win {
+        let cells = self.find(symbol);
+        Win { kind: Kind::Group, symbol, count: cells.count(), cells, pay: table.pay(symbol, cells.count()), multiplier: 1 }
+    }
+
+    #[inline(always)]
+    fn group<const N: usize>(&self, table: &Paytable<N>, symbol: Symbol, cells: Cells) -> Option<Win> {
+        let pay = table.pay(symbol, cells.count());
+        (pay > 0).then(|| Win { kind: Kind::Group, symbol, count: cells.count(), cells, pay, multiplier: self.multiplier_of(cells) })
+    }
+
+    /// Returns the cells of each symbol, and those of all wilds.
+    #[inline(always)]
+    fn sorted<const N: usize>(&self, table: &Paytable<N>) -> (Planes<REELS, ROWS, N>, Cells) {
+        let (mut shown, mut wilds) = (Planes([0; 7]), Cells(0));
+        for bit in 0..Planes::<REELS, ROWS, N>::BITS {
+            shown.0[bit] = self.select(|eight| eight >> bit).0;
+        }
+        for symbol in 0..N {
+            if table.roles[symbol] == Role::Wild {
+                wilds |= shown.of(symbol as Symbol);
+            }
+        }
+        (shown, wilds)
+    }
+
+    const FIRST_REEL: u128 = Self::ALL >> ((REELS - 1) * ROWS);
+    const TOP_ROW: u128 = Self::ALL / Self::FIRST_REEL;
+
+    /// Returns the cells that touch one of the given cells.
+    #[inline(always)]
+    fn neighbours(cells: u128) -> u128 {
+        let cells = cells & Self::ALL;
+        ((cells << 1 & !Self::TOP_ROW) | (cells & !Self::TOP_ROW) >> 1 | cells << ROWS | cells >> ROWS) & Self::ALL
+    }
+}
