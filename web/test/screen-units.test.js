@@ -51,8 +51,24 @@ test("a pot climbs to its committed amount, and falls at once", async () => {
 test("a cluster has its own cells, and each screen of a tumble its own multipliers", () => {
   const wins = [{ symbol: "a", count: 2, cells: JSON.parse('[[0,0],[1,0],[0,2],["1",1],7]'), win: "5" }];
   const grid = gridOf("a b|wild b a");
-  const record = { grid, multipliers: [[1, 0, 3]], falls: [{ grid, multipliers: [[1, 1, 3], [9, 9, 2]] }], wins };
+  const record = {
+    grid,
+    multipliers: [[1, 0, 3]],
+    falls: [
+      {
+        grid,
+        multipliers: [
+          [1, 1, 3],
+          [9, 9, 2],
+        ],
+      },
+    ],
+    wins,
+  };
   assert.deepEqual(winsOf("other", record), ["a 5: 0,0 1,0"]);
   const { screens } = readRound("other", [stepOf(record)]);
-  assert.deepEqual(screens.map(({ multipliers }) => String([...multipliers])), ["1,0,×3", "1,1,×3"]);
+  assert.deepEqual(
+    screens.map(({ multipliers }) => String([...multipliers])),
+    ["1,0,×3", "1,1,×3"],
+  );
 });

@@ -54,7 +54,10 @@ export function drawWins(
 ): void {
   const { width, height } = layout;
   const unit = Math.min(width, height) / 100;
-  const middle = ([reel, row]: Cell): Cell => [(reel + 0.5) * width, (indentOf(layout, grid[reel]) + row + 0.5) * height];
+  const middle = ([reel, row]: Cell): Cell => [
+    (reel + 0.5) * width,
+    (indentOf(layout, grid[reel]) + row + 0.5) * height,
+  ];
   const card = (cell: Cell, gap: number) => box(...middle(cell), width - gap * unit, height - gap * unit, 10 * unit);
   const stroke = (path: Path2D, strokeStyle: string, thickness: number) => {
     Object.assign(pen, { strokeStyle, lineWidth: thickness * unit, lineJoin: "round", lineCap: "round" });

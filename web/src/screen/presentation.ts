@@ -131,7 +131,11 @@ export function readRound(game: string, steps: readonly ShownStep[], format?: (m
 }
 
 /** Describes a screen for screen readers. */
-export function describe({ grid, captions, multipliers }: Screen, reelWord: string, names?: ReadonlyMap<string, string>): string {
+export function describe(
+  { grid, captions, multipliers }: Screen,
+  reelWord: string,
+  names?: ReadonlyMap<string, string>,
+): string {
   const cell = (symbol: string, at: Cell) =>
     `${names?.get(symbol) ?? symbol} ${captions?.get(String(at)) ?? multipliers?.get(String(at)) ?? ""}`.trim();
   return grid

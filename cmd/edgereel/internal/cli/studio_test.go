@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+	"reflect"
 	"strings"
 	"testing"
 
@@ -177,7 +178,7 @@ func TestStudio_SimulateJSON(t *testing.T) {
 		}
 		reports[i].RoundsPerCPUSecond = 0
 	}
-	if reports[0] != reports[1] {
+	if !reflect.DeepEqual(reports[0], reports[1]) {
 		t.Errorf("%+v, again %+v", reports[0], reports[1])
 	}
 	if r := reports[0]; r.RTPCI99[0] > 0.5 || r.RTPCI99[1] < 0.5 || r.MaxWinX != 1 || r.FeatureFrequency < 0.49 || r.FeatureFrequency > 0.51 || r.FuelMax == 0 {
