@@ -13,7 +13,7 @@ const (
 	// fewLanes is the size up to which a pool doubts that the delay is its own queue.
 	fewLanes = poolLanes / 4
 	// rttPerLane limits the lanes of a short link, which needs fewer.
-	rttPerLane = 5 * time.Millisecond
+	rttPerLane = 4 * time.Millisecond
 	// A link is full if packets queue for fullDelay. One that drops packets instead of queueing
 	// them is full at fullLossPercent, measured over at least lossSample packets.
 	fullDelay       = 25 * time.Millisecond
