@@ -115,7 +115,10 @@ func (g *testPlayer) step(ctx context.Context, game *edgereelv1.Game, session *c
 		if !session.Pending() {
 			break
 		}
-		played, err = session.Settle(ctx)
+		// The client may close the session to decide a step. The history's check verifies that refusal.
+		if played, err = session.Settle(ctx); client.CodeOf(err) == "unknown_session" {
+			return nil
+		}
 	}
 	if err != nil {
 		return g.unexpected(err)
