@@ -135,7 +135,7 @@ func cards() []Kind {
 	return []Kind{
 		Kill, Kill, Kill, Freeze, Freeze, Partition, Partition, Stop, Move, Blackout, Mute, Deaf, Bridge, Flap, Swizzle, Slow, Lossy,
 		CrashLoop, Absence, SlowDisk, HungDisk, BadSync, OldFolder, Skew, Drift, Expiry, Storm, Trap, Runaway, Swap, DeadForwarder,
-		MoveShard, MoveShard, MoveShard, NewAddress, DeadLink, RouteChange, ClocksBack,
+		MoveShard, MoveShard, MoveShard, NewAddress, DeadLink, RouteChange, ClocksBack, DNSOutage, SmallerMTU,
 	}
 }
 
