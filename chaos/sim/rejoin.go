@@ -116,8 +116,11 @@ func (c *Cluster) groupsOf(i int) []uint32 {
 // the node from the Raft groups in which it votes, empties its data directory, and adds it
 // to them again.
 func (c *Cluster) rejoin(ctx context.Context, target int, groups []uint32) error {
-	m := c.members[target]
-	for _, group := range groups {
+	m, former := c.members[target], groups
+	if c.cfg.Areas > 0 && !slices.Contains(groups, voters.Registry) {
+		former = append(slices.Clone(groups), voters.Registry) // the cluster adds it as a non-voter again
+	}
+	for _, group := range former {
 		if _, err := c.changer(target).Remove(ctx, group, m.Name); err != nil {
 			return fmt.Errorf("remove the node from group %d: %w", group, err)
 		}
