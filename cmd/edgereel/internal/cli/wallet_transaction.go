@@ -101,7 +101,11 @@ func (r *transactionReport) print(out io.Writer) error {
 		}
 		if o.CasinoRound != "" {
 			money := func(minor int64) string { return amount(minor, r.Exponent, r.Currency) }
-			fmt.Fprintf(table, "%s\tcost %s, paid %s at %s (UTC)\n", o.Kind, money(o.CostMinor), money(o.PaidMinor), clockTime(o.TimeMS))
+			moved := "paid " + money(o.PaidMinor)
+			if o.CostMinor != 0 { // a later step has none, which would make its round look free
+				moved = "cost " + money(o.CostMinor) + ", " + moved
+			}
+			fmt.Fprintf(table, "%s\t%s at %s (UTC)\n", o.Kind, moved, clockTime(o.TimeMS))
 			fmt.Fprintf(table, "\tof %s\n\tsequence %d, hash %.16s…\n", o.details(), o.ShardSeq, o.ShardHash)
 			continue
 		}
