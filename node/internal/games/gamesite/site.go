@@ -111,7 +111,7 @@ func (s *Site) serveFrontEnd(w http.ResponseWriter, r *http.Request, seeks chan 
 	zip, err := s.index(r.Context(), digest)
 	if canReplay := !busy && zip.adapterPage != nil; r.URL.Query().Has(roundLinkQuery) && !canReplay {
 		// The browser keeps the fragment, which has the link's token.
-		http.Redirect(w, r, playPath(r.PathValue("operator"))+"?"+roundLinkQuery, http.StatusFound)
+		http.Redirect(w, r, playPath(r.PathValue("operator"))+"?"+roundLinkQuery, http.StatusFound) //nolint:gosec // the path begins with /play/, and the operator is escaped
 		return
 	}
 	if busy || err != nil {
