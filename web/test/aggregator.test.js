@@ -77,6 +77,8 @@ test("a bonus in USDT is found by the casino's id, and its link replays it and c
     "200100",
     "USDT",
   ]);
+  const dollars = 'new Intl.NumberFormat("en", { style: "currency", currency: "USD" }).format(0.2001)'; // as in web-sdk
+  assert.match(await replay.evaluate(dollars), /^USDT\s0.2001$/);
   await sees(replay, new RegExp(`Replay of round 1 · Cost .*2.001.* · Return .*${paid.replace(/0+$/, "")}`));
   await assert.rejects(replay.evaluate('call("/wallet/play", { mode: "BASE", amount: 100_000 })'), /not available/);
   await replay.evaluate("delete self.started; setTimeout(() => location.reload())");

@@ -37,3 +37,14 @@ export function numberFormatFor({ currency, exponent }: Currency): typeof Intl.N
     apply: (_, _this, args: Arguments) => create(...args),
   });
 }
+
+/** Is like `numberFormatFor`, for a replay. There web-sdk ignores the query's currency, and formats amounts as dollars. */
+export function replayFormatFor(wallet: Currency): typeof Intl.NumberFormat {
+  const Format = numberFormatFor(wallet);
+  const create = (...[locales, options]: Arguments) =>
+    new Format(locales, options?.currency === "USD" ? { ...options, currency: wallet.currency } : options);
+  return new Proxy(Format, {
+    construct: (_, args: Arguments) => create(...args),
+    apply: (_, _this, args: Arguments) => create(...args),
+  });
+}

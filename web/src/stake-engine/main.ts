@@ -9,7 +9,7 @@ import { roundTokenOf } from "../play/read-linked";
 import { describeFailure, sentences, t } from "../play/texts";
 import { Adapter } from "./adapter";
 import { browserBookmarks, protectHistoryState } from "./bookmark";
-import { numberFormatFor } from "./currency";
+import { numberFormatFor, replayFormatFor } from "./currency";
 import { chosenRound, serveRound, showHistory } from "./history";
 import { intercept } from "./intercept";
 import { describePots, showJackpotRules } from "./jackpot";
@@ -47,7 +47,7 @@ async function start(): Promise<void> {
 
   const overlay = new Overlay(lobby);
   protectHistoryState();
-  Intl.NumberFormat = numberFormatFor(wallet);
+  Intl.NumberFormat = past ? replayFormatFor(wallet) : numberFormatFor(wallet);
   const replay = past && (await serveRound(address, past, launched.value, settings, overlay));
   history.replaceState(history.state, "", `?${queryOf(language, wallet, demo, replay)}`);
   if (replay) {
@@ -79,7 +79,7 @@ async function startLinked(download: Promise<string | undefined>): Promise<void>
   const round = read.value;
   const replay = serveLinked(address, round, settings);
   if (!replay) return showRecord(location.hash);
-  Intl.NumberFormat = numberFormatFor(round);
+  Intl.NumberFormat = replayFormatFor(round);
   history.replaceState(null, "", `?${queryOf(round.language, round, false, replay)}${location.hash}`);
   show(page);
 }
