@@ -72,6 +72,11 @@ func (o *Reverse) apply(s *Shard) (*Result, error) {
 	if old {
 		return nil, refuse(CodeKeyExpired, "transaction %q is older than the retention of keys", o.Original)
 	}
+	// The key of a reversal outlasts the original's if a key file is written off. It must not be stored twice.
+	hasReversal := s.version >= versionKeyRecords && !mutantForgottenReversal && s.keyUsed(reversalKey(originalKey))
+	if hasReversal || original.tombstone || original.reversed {
+		return nil, refuse(CodeAlreadyReversed, "transaction %q is reversed already", o.Original)
+	}
 	rec := &cashRecord{request: s.cashDigest(o.digest()), kind: KindReverse}
 	if !found {
 		res, err := s.moveCash(a, 0, key, rec)
@@ -84,8 +89,6 @@ func (o *Reverse) apply(s *Shard) (*Result, error) {
 		return res, nil
 	}
 	switch {
-	case original.tombstone, s.isReversed(originalKey, &original):
-		return nil, refuse(CodeAlreadyReversed, "transaction %q is reversed already", o.Original)
 	case original.kind == KindReverse:
 		return nil, refuse(CodeReversalOfReversal, "transaction %q is itself a reversal", o.Original)
 	case original.kind == KindCorrection: // a reversal may need only one person
