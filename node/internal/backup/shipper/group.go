@@ -63,7 +63,9 @@ type group struct {
 	// ownSnapshotMS identifies the snapshot in the last head that this node wrote.
 	ownSnapshotMS int64
 	// modules is the set of required files that were found in the target.
-	modules    sync.Map
+	modules sync.Map
+	// held is the oldest checkpoint that may still wait for such files, or nil.
+	held       *heldCheckpoint
 	background background
 
 	// failingSince is zero after a success. logged is when a failure was last logged.
@@ -85,7 +87,7 @@ type status struct {
 func (g *group) look(ctx context.Context) {
 	if offered := g.offered.Load(); offered != g.replica {
 		g.stop()
-		g.replica, g.work, g.scanned, g.background = offered, nil, 0, background{}
+		g.replica, g.work, g.scanned, g.held, g.background = offered, nil, 0, nil, background{}
 	}
 	if g.rank < 0 {
 		g.watchedSince = time.Now()

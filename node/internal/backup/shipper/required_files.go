@@ -16,13 +16,20 @@ const parallelFileChecks = 16
 // not in the target. Such a state cannot be restored, so it is not uploaded yet. found remembers
 // the files that are there.
 func lacksFile(ctx context.Context, w *backup.Writer, source Source, found *sync.Map) (bool, error) {
-	var checks errgroup.Group
-	checks.SetLimit(parallelFileChecks)
-	known := func(m backup.Manifest) bool {
+	return lacksAny(ctx, w, filesToCheck(source, found), found)
+}
+
+func filesToCheck(source Source, found *sync.Map) []backup.Manifest {
+	return source.Requires(func(m backup.Manifest) bool {
 		_, ok := found.Load(m.Digest)
 		return ok
-	}
-	for _, m := range source.Requires(known) {
+	})
+}
+
+func lacksAny(ctx context.Context, w *backup.Writer, files []backup.Manifest, found *sync.Map) (bool, error) {
+	var checks errgroup.Group
+	checks.SetLimit(parallelFileChecks)
+	for _, m := range files {
 		checks.Go(func() error {
 			_, err := w.Stored(ctx, w.NameOf(m))
 			if err == nil {
@@ -58,4 +65,33 @@ func filesInUse(state *registry.State) []registry.Digest {
 		}
 	}
 	return files
+}
+
+// heldCheckpoint is a checkpoint whose entries wait for files.
+type heldCheckpoint struct {
+	at    backup.Position
+	files []backup.Manifest
+}
+
+// holdBack moves up.at back to a checkpoint whose files are in the target. That may be one of an
+// earlier round, because a shard that sheds its keys needs a new file faster than rounds follow.
+func (up *update) holdBack(ctx context.Context, source Source) (err error) {
+	next, earlier := &up.next, up.held
+	latest := &heldCheckpoint{up.at, filesToCheck(source, &up.modules)}
+	if next.Waiting, err = lacksAny(ctx, up.Writer, latest.files, &up.modules); err != nil || !next.Waiting {
+		return err
+	}
+	up.at = next.Position
+	if earlier != nil && follows(earlier.at, next.Position) && follows(latest.at, earlier.at) {
+		if lacks, err := lacksAny(ctx, up.Writer, earlier.files, &up.modules); err != nil || lacks {
+			return err
+		}
+		up.at = earlier.at
+	}
+	up.held = latest
+	return nil
+}
+
+func follows(at, earlier backup.Position) bool {
+	return at.Index > earlier.Index && at.RestorePointMS >= earlier.RestorePointMS
 }

@@ -7,6 +7,8 @@ import (
 	"encoding/json"
 	"sync"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"filippo.io/age"
 
@@ -57,4 +59,26 @@ func TestRegistry_WaitsForTheFilesThatPlayersGet(t *testing.T) {
 		_, err := w.Stored(t.Context(), w.NameOf(backup.BlobManifest(digest)))
 		must(t, err)
 	}
+}
+
+// An upgraded shard sheds its keys with one new file a second, so the newest is never in the target.
+func TestEntries_AreUploadedWhileNewFilesKeepComing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, time.Hour)
+		c.blobDelay.Store(int64(950 * time.Millisecond))
+		r := c.open()
+		for range 60 {
+			c.approvedSeq.Store(c.registrySeq.Add(1))
+			c.play(1)
+			head := c.head()
+			if lag := time.Since(time.UnixMilli(head.RestorePointMS)); lag > 20*time.Second {
+				t.Fatalf("the backup is %v old", lag)
+			}
+			if head.Seq > 0 {
+				_, err := r.Manifest(t.Context(), r.NameOf(backup.BlobManifest([32]byte{byte(head.Seq - 1)})))
+				must(t, err)
+			}
+		}
+		must(t, c.restore(backup.Latest))
+	})
 }

@@ -26,23 +26,20 @@ type update struct {
 }
 
 // prepare sets next and part, and uploads the entries that do not go into the batch.
-func (up *update) prepare(ctx context.Context, source Source) (err error) {
+func (up *update) prepare(ctx context.Context, source Source) error {
 	next := &up.next
 	if *next = up.head; next.Node == "" {
 		*next = backup.Head{StartedMS: up.at.RestorePointMS, Position: up.at, Since: up.at.Index}
 	}
 	if next.StartedMS != up.background.startedMS {
 		up.background.stop()
-		up.background = background{startedMS: next.StartedMS}
+		up.background, up.held = background{startedMS: next.StartedMS}, nil
 		up.modules.Clear()
 	}
 	if next.Waiting = false; up.at.Index > next.Index {
-		if next.Waiting, err = lacksFile(ctx, up.Writer, source, &up.modules); err != nil {
+		if err := up.holdBack(ctx, source); err != nil {
 			return err
 		}
-	}
-	if next.Waiting {
-		up.at = next.Position
 	}
 	up.background.applyTo(next, up.request, up.horizonMS())
 	if err := up.addEntries(ctx, source); err != nil {
