@@ -174,9 +174,12 @@ func (g *Group) willing(targets []string) (fit fitness, unfit error) {
 }
 
 // GiveToReady transfers leadership to the first voter which says that it could serve at once, and
-// does nothing if none does. Requests are served while it asks them.
-func (g *Group) GiveToReady(ctx context.Context) error {
-	voters := slices.DeleteFunc(slices.Clone(g.Voters()), func(v string) bool { return v == g.cfg.Node })
+// does nothing if none does. Requests are served while it asks them. If among is not empty, it asks
+// only those voters.
+func (g *Group) GiveToReady(ctx context.Context, among ...string) error {
+	voters := slices.DeleteFunc(slices.Clone(g.Voters()), func(v string) bool {
+		return v == g.cfg.Node || len(among) > 0 && !slices.Contains(among, v)
+	})
 	ready := make(chan []string, len(voters))
 	var questions sync.WaitGroup
 	defer questions.Wait()

@@ -118,7 +118,9 @@ func (n *Node) groupConfig(shard placement.Shard, compare *consensus.CompareConf
 
 // leadsAsLastResort reports whether some players would have to wait if this node led. Its replicas
 // say so when they are asked to take over, which voters of earlier releases also respect.
-func (n *Node) leadsAsLastResort() bool { return n.releases.Loading() || n.health.HasDeadLink() }
+func (n *Node) leadsAsLastResort() bool {
+	return n.releases.Loading() || n.health.HasDeadLink() || n.disk.Full()
+}
 
 // newLeaderService returns the service that handles a shard's calls while this node leads it.
 func (n *Node) newLeaderService(r *replica.Replica, keys *keyfiles.Keeper) (service *leader.Service) {

@@ -38,7 +38,7 @@ type Group interface {
 	Submit(ctx context.Context, task consensus.Task) (consensus.Answer, error)
 	Leads() bool
 	Voters() []string
-	GiveToReady(ctx context.Context) error
+	GiveToReady(ctx context.Context, among ...string) error
 }
 
 // Journal is the local journal of a shard.
@@ -69,7 +69,7 @@ type Config struct {
 // Status counts a replica's idempotency keys.
 type Status struct {
 	InMemory, InFiles uint64
-	// Unchecked is true if the replica has failed to get a file, or to index it.
+	// Unchecked is true if the replica has failed to get, index or read a file.
 	Unchecked bool
 }
 
@@ -86,6 +86,10 @@ type Keeper struct {
 	ready   atomic.Bool
 	// dueAmong is the number of keys ever stored at which the next file is due.
 	dueAmong atomic.Uint64
+	// failedKeys are those of the last look-up that failed. unreadable is true while it fails
+	// again although the index is complete, for example because of a bad sector.
+	failedKeys atomic.Pointer[[]wallet.ID]
+	unreadable atomic.Bool
 
 	// Only the watching task uses seenFiles, and only the fetching task the rest.
 	seenFiles int
@@ -124,6 +128,7 @@ func (k *Keeper) Find(files []wallet.KeyFile, check *wallet.KeyCheck) error {
 	}
 	err := k.index.Find(files, check)
 	if err != nil {
+		k.failedKeys.Store(new(slices.Clone(check.Unused)))
 		k.watching.wakeUp()
 		k.fetching.wakeUp()
 		k.indexing.wakeUp()
@@ -132,7 +137,7 @@ func (k *Keeper) Find(files []wallet.KeyFile, check *wallet.KeyCheck) error {
 }
 
 // Ready reports whether the replica could look up keys a moment ago. It does not block.
-func (k *Keeper) Ready() bool { return k.ready.Load() }
+func (k *Keeper) Ready() bool { return k.ready.Load() && !k.unreadable.Load() }
 
 func (k *Keeper) files() (files []wallet.KeyFile) {
 	k.cfg.Group.View(func(sh *wallet.Shard) { files = sh.KeyFiles() })
@@ -247,6 +252,19 @@ func (k *Keeper) updateIndex(ctx context.Context) error {
 	}
 	if errors.Is(err, errMissing) { // the fetching task reports it if it stays so
 		return nil
+	}
+	return errors.Join(err, k.repeatFailedLookUp())
+}
+
+// repeatFailedLookUp finds out whether a failure remains that neither a download nor indexing repairs.
+func (k *Keeper) repeatFailedLookUp() error {
+	keys := k.failedKeys.Load()
+	if keys == nil {
+		return nil
+	}
+	err := k.index.Find(k.files(), &wallet.KeyCheck{Unused: slices.Clone(*keys)})
+	if k.unreadable.Store(err != nil); err == nil {
+		k.failedKeys.CompareAndSwap(keys, nil)
 	}
 	return err
 }

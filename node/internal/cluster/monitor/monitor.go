@@ -29,6 +29,8 @@ type Disk interface {
 	// Check measures again, and reports whether the result of Low has changed.
 	Check() (freeBytes uint64, changed bool)
 	Low() bool
+	// Full reports whether shards that this node leads accept no new work.
+	Full() bool
 }
 
 // watchEvery is how often the monitor updates metrics and gossip.
@@ -163,7 +165,11 @@ func (m *Monitor) checkDisk(ctx context.Context) {
 			m.transfers.Go(func() {
 				ctx, cancel := context.WithTimeout(ctx, peers.TransferTimeout)
 				defer cancel()
-				if err := r.Group.GiveTo(ctx, targets...); err != nil {
+				give := r.Group.GiveToReady // a voter that lacks its key files would hand leadership back
+				if m.Disk.Full() {
+					give = r.Group.GiveTo
+				}
+				if err := give(ctx, targets...); err != nil {
 					m.Log.Warn("disk space is low, but leadership could not be transferred", "shard", r.Shard, "error", err)
 				}
 			})

@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"syscall"
 	"testing"
@@ -50,6 +51,8 @@ type cluster struct {
 	token   string
 	// disksLow leaves the nodes too little space to fetch journal segments.
 	disksLow atomic.Bool
+	// free maps a data directory to its free bytes, if they differ from the others'.
+	free sync.Map
 	// behind is the duration by which the nodes' clocks are in the past.
 	behind atomic.Int64
 }
@@ -141,7 +144,10 @@ func (c *cluster) start(names ...string) {
 	}
 }
 
-func (c *cluster) freeBytes(string) (free, size uint64, err error) {
+func (c *cluster) freeBytes(dir string) (free, size uint64, err error) {
+	if own, ok := c.free.Load(dir); ok {
+		return own.(uint64), 100 << 30, nil
+	}
 	if c.disksLow.Load() {
 		return 3 << 29, 100 << 30, nil
 	}

@@ -104,6 +104,9 @@ func (d *Disk) AllowSegment(sizeBytes int64) error {
 // Low reports whether the last Check found too little space for this node to be a leader.
 func (d *Disk) Low() bool { return d.low.Load() }
 
+// Full reports whether the last Check found only the reserve, so that the node accepts no new work.
+func (d *Disk) Full() bool { return d.full.Load() }
+
 // Admits reports whether there is enough space for a request. Requests that finish open
 // rounds and sessions are always admitted.
 func (d *Disk) Admits(request proto.Message) bool {
