@@ -8,6 +8,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/internal/util/wait"
 )
@@ -55,13 +56,5 @@ func TestAreas_EmptyDisksStopOnlyTheirArea(t *testing.T) {
 // eventually is like await, but tolerates members that are down.
 func (w *areaWorld) eventually(what string, holds func() error) {
 	w.t.Helper()
-	for began := time.Now(); ; wait.For(w.ctx, 250*time.Millisecond) {
-		err := holds()
-		if err == nil {
-			return
-		}
-		if time.Since(began) > 2*time.Minute {
-			w.t.Fatalf("%s: %v", what, err)
-		}
-	}
+	poll.Schedule{Limit: 2 * time.Minute, Interval: 250 * time.Millisecond}.NoError(w.t, what, holds)
 }
