@@ -73,11 +73,17 @@ const seedIndex, seedTerm = 2, 2
 // SeedSnapshot stores the snapshot from which a new cluster's group starts. Every voter
 // needs a copy of it, and an empty log on which SeedTerm was called.
 func SeedSnapshot(snaps raft.SnapshotStore, voters []string, write func(io.Writer) error) error {
+	return SeedSnapshotAt(snaps, 0, voters, write)
+}
+
+// SeedSnapshotAt is like SeedSnapshot for a group that replaces an earlier one. It starts with
+// at as its index and term, unless that is 0.
+func SeedSnapshotAt(snaps raft.SnapshotStore, at uint64, voters []string, write func(io.Writer) error) error {
 	var members raft.Configuration
 	for _, v := range voters {
 		members.Servers = append(members.Servers, raft.Server{ID: raft.ServerID(v), Address: raft.ServerAddress(v)})
 	}
-	sink, err := snaps.Create(1, seedIndex, seedTerm, members, seedIndex, nil)
+	sink, err := snaps.Create(1, max(at, seedIndex), max(at, seedTerm), members, max(at, seedIndex), nil)
 	if err != nil {
 		return err
 	}
@@ -88,4 +94,9 @@ func SeedSnapshot(snaps raft.SnapshotStore, voters []string, write func(io.Write
 }
 
 // SeedTerm sets the term that belongs to the snapshot of SeedSnapshot.
-func SeedTerm(store raft.StableStore) error { return store.SetUint64([]byte(keyCurrentTerm), seedTerm) }
+func SeedTerm(store raft.StableStore) error { return SeedTermAt(store, 0) }
+
+// SeedTermAt sets the term that belongs to the snapshot of SeedSnapshotAt.
+func SeedTermAt(store raft.StableStore, at uint64) error {
+	return store.SetUint64([]byte(keyCurrentTerm), max(at, seedTerm))
+}

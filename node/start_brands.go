@@ -18,7 +18,7 @@ const profilesTimeout = time.Second
 // to the shards.
 func (n *Node) startBrands() *brands.Store {
 	store := &brands.Store{
-		Cluster: n.cfg.Cluster, IsCopy: n.isCopy, Node: n.cfg.Node, Registry: n.registry, InShards: n.profilesInShards, Configured: n.cfg.Operators, Now: n.clock.Now,
+		Cluster: n.cfg.Cluster, IsCopy: n.isCopy, AreaEpoch: n.fence.AreaEpoch, Node: n.cfg.Node, Registry: n.registry, InShards: n.profilesInShards, Configured: n.cfg.Operators, Now: n.clock.Now,
 		MaxStakeMinor: n.cfg.Limits.MaxStakeMinor, Stakes: catalog.StakeLimits(n.cfg.Limits), LedgerVersion: n.lowestActiveVersion, Returns: n.bestReturns(),
 		RecountPots: n.pots.Recount, InReplicas: n.profileInReplicas, Placement: n.newestPlacement, FrontEnds: &brands.FrontEnds{Open: n.blobs.Open},
 	}
@@ -27,6 +27,7 @@ func (n *Node) startBrands() *brands.Store {
 	}
 	reconciler := settingsync.Reconciler{Node: n.cfg.Node, Registry: n.registry.Changed, ByToken: n.approvals().ByToken, Overtake: store.Overtake, Log: n.log}
 	n.forEachReplica("shard settings", func(ctx context.Context, r *replica.Replica) { reconciler.Run(ctx, r.Group) })
+	n.runUntilClose("blocks for other areas", func(ctx context.Context) { n.shardSettings().DeliverOwedBlocks(ctx, n.cfg.Data, n.log) })
 	return store
 }
 

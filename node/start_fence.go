@@ -7,6 +7,7 @@ import (
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/internal/backup/fence"
 	"github.com/edgereel/edgereel/node/internal/mesh/access"
+	"github.com/edgereel/edgereel/wallet"
 )
 
 // startFence looks for a takeover, and reads how far the backup reaches, before the shards start to serve.
@@ -17,7 +18,7 @@ func (n *Node) startFence() error {
 	cfg := fence.Config{
 		Cluster: n.cfg.Cluster, DataDir: n.cfg.Data, RecoveredFrom: n.recovered, Interval: 4 * n.opts.BackupInterval,
 		Mesh: n.rpc, Peers: n.roster.AlivePeers, Metrics: n.tel.Metrics, Log: n.log,
-		Replica: n.comparedReplica, LeaderOf: n.roster.LeaderOf, AreaOf: n.areaOfShard, Held: n.heldShards,
+		Replica: n.comparedReplica, LeaderOf: n.roster.LeaderOf, AreaOf: n.areaOfShard, Held: n.heldShards, Epoch: n.epochOf,
 	}
 	if n.cfg.Backup.Enabled() {
 		writer, err := n.openBackup()
@@ -46,6 +47,13 @@ func (n *Node) heldShards() (shards []uint32) {
 		shards = append(shards, r.Shard)
 	}
 	return shards
+}
+
+func (n *Node) epochOf(shard uint32) (epoch uint32) {
+	if r := n.replicas.Get(shard); r != nil {
+		r.Group.View(func(sh *wallet.Shard) { epoch = sh.Head().Epoch })
+	}
+	return epoch
 }
 
 func (n *Node) comparedReplica(group uint32) fence.Replica {

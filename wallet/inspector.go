@@ -24,7 +24,7 @@ func (in *Inspector) Load(s *Shard, id ID) bool {
 func (in *Inspector) Operator() string { return in.account.operator }
 
 // Tokens returns how often the player's tokens have been revoked.
-func (in *Inspector) Tokens() uint64 { return in.account.tokens() }
+func (in *Inspector) Tokens() uint64 { return in.shard.tokenGeneration(in.account) }
 
 // Game returns the game of an open session, or "" if the session is not open.
 func (in *Inspector) Game(session uint64) string {

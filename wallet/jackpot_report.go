@@ -84,11 +84,13 @@ type JackpotReport struct {
 	Claims   []JackpotClaim `json:"claims,omitempty"`
 	// Capped is [Shard.CappedPots]. The registry does not need it.
 	Capped []KnownPot `json:"-"`
+	// Epoch is [Shard.AreaEpoch].
+	Epoch uint32 `json:"epoch,omitempty"`
 }
 
 // JackpotReport returns the shard's counters and claims.
 func (s *Shard) JackpotReport() JackpotReport {
-	return JackpotReport{s.cluster, s.number, s.potCounters(), append([]JackpotClaim(nil), s.claims...), s.CappedPots()}
+	return JackpotReport{s.cluster, s.number, s.potCounters(), append([]JackpotClaim(nil), s.claims...), s.CappedPots(), s.AreaEpoch()}
 }
 
 // JackpotReport returns the counters and claims at the time of the freeze.

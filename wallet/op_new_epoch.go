@@ -10,6 +10,8 @@ package wallet
 // restart, so the results of earlier requests are still found in the same journal. The
 // old cluster may have used the next numbers for operations that were lost, so a
 // position in the ledger is a pair of epoch and sequence.
+//
+// Since version 11, the cluster id can stay, which restores one area's shards (PROTOCOL 62).
 type NewEpoch struct {
 	Meta
 	Cluster string
@@ -43,7 +45,7 @@ func (o *NewEpoch) apply(s *Shard) (*Result, error) {
 			Kind: KindNewEpoch, Effect: Applied, Epoch: s.epoch, Seq: s.seq, TimeMS: s.nowMS, Hash: s.chain,
 			Commitment: Origin(s.cluster, s.number, s.epoch), Repeat: true,
 		}, nil
-	case !validName(o.Cluster) || o.Cluster == s.cluster:
+	case !validName(o.Cluster) || o.Cluster == s.cluster && s.version < versionAreaEpochs:
 		return nil, refuse(CodeInvalid, "a new epoch needs a new cluster id of 1 to %d bytes", maxNameBytes)
 	case o.Epoch <= s.epoch:
 		return nil, refuse(CodeInvalid, "epoch %d is not after %d", o.Epoch, s.epoch)
@@ -61,7 +63,7 @@ func (o *NewEpoch) apply(s *Shard) (*Result, error) {
 		s.save()
 	}
 	s.work = nil
-	s.cluster, s.epoch = o.Cluster, o.Epoch
+	s.cluster, s.epoch, s.keptCluster = o.Cluster, o.Epoch, o.Cluster == s.cluster
 	s.readings = nil // the restored registry may be older than they are
 	// Forget the last Clock operation, so that shard time does not advance until the
 	// new cluster commits its own.

@@ -31,6 +31,10 @@ func (o *OperatorSettings) encode(w *writer) {
 			w.string(g.Version)
 		}
 	}
+	if o.SeamlessEpoch != 0 {
+		w.byte(tagSeamlessEpoch)
+		w.uint(uint64(o.SeamlessEpoch))
+	}
 	if o.Rules.GameSwitchMS != 0 {
 		w.byte(tagGameSwitch)
 		w.int(o.Rules.GameSwitchMS)
@@ -65,6 +69,10 @@ func (o *OperatorSettings) decode(r *reader) {
 			o.Catalogue.Games[i].Version = r.string()
 		}
 		r.set(o.Catalogue.hasPins())
+	}
+	if r.tagged(tagSeamlessEpoch) {
+		o.SeamlessEpoch = r.uint32()
+		r.set(o.SeamlessEpoch != 0)
 	}
 	if r.tagged(tagGameSwitch) {
 		o.Rules.GameSwitchMS = r.int()

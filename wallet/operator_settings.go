@@ -26,6 +26,8 @@ type OperatorSettings struct {
 	// SeamlessCluster is empty unless the operator keeps its players' balances. It is then the id
 	// of the only cluster that may call the operator's wallet. It needs ledger version 7.
 	SeamlessCluster string
+	// SeamlessEpoch is the latest [Shard.AreaEpoch] in which a shard may call it. It needs ledger version 11.
+	SeamlessEpoch uint32
 	// Area is nil unless the operator was created in an area. It needs ledger version 10.
 	Area *OperatorArea
 	// Jackpots is sorted by id. Its pools take rounds only in the cluster whose id is

@@ -133,9 +133,11 @@ func (s *Shard) Outboxes(from ID, limit int) (found []Outbox, next ID) {
 
 // HoldsOutbox reports whether this cluster must not call a seamless operator's wallet. A
 // restore or a recovery changes the cluster id, so it holds every outbox until an administrator
-// puts the new id into the operator's profile. A test copy holds them in any case.
+// puts the new id into the operator's profile. The restore of an area does the same with its
+// epoch. A test copy holds them in any case.
 func (s *Shard) HoldsOutbox(operator string) bool {
-	return s.operators[operator].settings().SeamlessCluster != s.cluster || s.IsCopy()
+	set := s.operators[operator].settings()
+	return set.SeamlessCluster != s.cluster || set.SeamlessEpoch < s.AreaEpoch() || s.IsCopy()
 }
 
 // SeamlessOperators returns the sorted names of the operators that keep their players' balances.

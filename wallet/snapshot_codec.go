@@ -44,6 +44,9 @@ func (s *Shard) encodeHead(w *writer) {
 		w.byte(tagResumed)
 		w.int(s.resumedMS)
 	}
+	if s.keptCluster {
+		w.byte(tagAreaEpoch)
+	}
 }
 
 func (s *Shard) decodeHead(r *reader) {
@@ -81,6 +84,7 @@ func (s *Shard) decodeHead(r *reader) {
 		s.resumedMS = r.int()
 		r.set(s.resumedMS != 0)
 	}
+	s.keptCluster = s.version >= versionAreaEpochs && r.tagged(tagAreaEpoch)
 	if r.err == nil && s.version > Version {
 		r.fail(fmt.Errorf("ledger version %d: %w", s.version, ErrUnsupported))
 	}

@@ -32,6 +32,8 @@ type Shard struct {
 	byTokenSeq uint64
 	// epochs holds what DeclareEpoch has recorded.
 	epochs pastEpochs
+	// keptCluster is true if the epoch began under the same cluster id; see AreaEpoch.
+	keptCluster bool
 
 	operators map[string]*Operator
 	pinnedBy  map[gameVersion]int // the number of catalogues that pin a version, derived from operators

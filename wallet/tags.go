@@ -30,6 +30,7 @@ const (
 	tagReadings   = 0x66
 	tagClockSteps = 0x67
 	tagResumed    = 0x69
+	tagAreaEpoch  = 0x6d
 )
 
 // tagLimitRules starts the fields of an operator's settings that concern player limits.
@@ -41,6 +42,7 @@ const (
 	tagSeamlessCluster = 0x78
 	tagArea            = 0x79
 	tagPins            = 0x7a
+	tagSeamlessEpoch   = 0x7b
 	tagGameSwitch      = 0x7c
 	tagPools           = 0x7e
 	tagPoolOptions     = 0x7f

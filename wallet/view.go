@@ -196,7 +196,7 @@ func (s *Shard) View(id ID) (View, bool) {
 		v.Blocked, v.BlockedSeq = b.at(s.ClockMS()), b.seq
 		v.Strictest = b.records.strictest(s.ClockMS()).BlockOrigin
 	}
-	v.Limits, v.Reality, v.Tokens = s.limitViews(a), s.realityCheck(a), a.tokens()
+	v.Limits, v.Reality, v.Tokens = s.limitViews(a), s.realityCheck(a), s.tokenGeneration(a)
 	if next := s.committedNext(a); next != nil {
 		v.NextCommitment = next.Commitment
 	}

@@ -132,6 +132,8 @@ type Member struct {
 	end func()
 	// joined is true if the node rejoined the cluster as a new member.
 	joined bool
+	// restored is true if the restore of its area wrote its files.
+	restored bool
 }
 
 // Cluster is a simulated cluster. It is not safe for concurrent use.
@@ -255,7 +257,7 @@ func (c *Cluster) start(ctx context.Context, m *Member, hasPublicPort bool) erro
 		SegmentRecords: c.cfg.SegmentRecords, Now: m.clock.now, MeshIdle: 4 * c.cfg.Heartbeat, LookupNetIP: c.lookUp,
 		OnJackpotStep: func(_ context.Context, step string, shard uint32) { c.jackpots.reach(step, shard, dead) },
 		Storage: func(s *storage.Config) {
-			if c.cfg.restoreFrom == nil { // a restore writes its log to real files
+			if c.cfg.restoreFrom == nil && !m.restored { // a restore writes its log to real files
 				s.LogFS, s.SegmentBytes, s.Commit = m.logs, segmentBytes, m.disk.commit
 			}
 		},

@@ -33,5 +33,5 @@ func (b Behind) Advice() string {
 			"only if the data is lost, keep the backup, stop the nodes, and run `edgereel backup restore --as takeover`"
 	}
 	return "stop the voters of " + b.Subject() + ", and start them with the right disks; " +
-		"only if their data is lost, keep the backup, and run `edgereel backup restore --as takeover`"
+		"only if their data is lost, keep the backup, and run `edgereel backup restore --as takeover --area " + b.Areas[0] + "`"
 }

@@ -137,6 +137,8 @@ func (op *Op) Encode() ([]byte, error) {
 // rulesNeeded returns the first version of the rules that has all the fields in use.
 func (op *Op) rulesNeeded() int {
 	switch {
+	case op.followsAreaRestore():
+		return areaRestoreRules
 	case op.SwitchDraws != nil:
 		return drawRules
 	case op.Place != nil && op.Place.Next.Areas != nil:

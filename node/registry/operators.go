@@ -95,7 +95,9 @@ func (s *State) CanStore(profile *wallet.Operator) bool { return s.rules >= rule
 
 func rulesOfProfile(profile *wallet.Operator) int {
 	switch version := wallet.VersionOf(profile); {
-	case version >= 10:
+	case version >= 11:
+		return areaRestoreRules
+	case version == 10:
 		return equalShareRules
 	case version == 9:
 		return capRules

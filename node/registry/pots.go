@@ -24,6 +24,8 @@ type CountPots struct {
 	// Opens is the ID of a new or restored cluster. Reports must then cover all its shards.
 	Opens   string                 `json:"opens,omitempty"`
 	Reports []wallet.JackpotReport `json:"reports"`
+	// Rebases is set if an area has been restored. Reports must then cover all shards too.
+	Rebases bool `json:"rebases,omitempty"`
 }
 
 // Pots returns the record of jackpots. An edge has only what players may see.
@@ -53,7 +55,7 @@ func (s *State) applyToPots(op *Op) (*State, Result) {
 		if len(awards) > 1 {
 			res.Later = new(awards[1:])
 		}
-	case op.CountPots.Opens != "" && op.CountPots.Opens != book.Cluster:
+	case op.CountPots.Rebases, op.CountPots.Opens != "" && op.CountPots.Opens != book.Cluster:
 		next.pots.Book, err = s.openBook(op)
 	default:
 		next.pots.Book, changed, err = book.Read(op.CountPots.Reports...)
@@ -82,10 +84,19 @@ func (s *State) openBook(op *Op) (jackpot.Book, error) {
 			}
 		}
 	}
+	if count.Rebases {
+		return book.Rebase(count.Reports, op.AtMS)
+	}
 	if op.Version >= capRules {
 		book = book.Reconciled(s.Operator)
 	}
 	return book.Open(count.Opens, count.Reports, op.AtMS)
+}
+
+// followsAreaRestore reports whether an operation has a report from a shard of a restored area.
+func (op *Op) followsAreaRestore() bool {
+	isRestored := func(r wallet.JackpotReport) bool { return r.Epoch != 0 }
+	return op.AwardPot != nil && isRestored(*op.AwardPot) || op.CountPots != nil && (op.CountPots.Rebases || slices.ContainsFunc(op.CountPots.Reports, isRestored))
 }
 
 func potRefusal(err error) *Refusal {

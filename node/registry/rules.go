@@ -40,6 +40,7 @@ import (
 //
 // Rules 8 replaced the limits that all studios or operators shared by limits for each of them.
 // Snapshots have the audit log in compressed chunks.
+// They also added the profiles of ledger version 11, and the jackpot reports of a restored area.
 const (
 	firstRules    = 1
 	actorRules    = 3
@@ -53,8 +54,9 @@ const (
 	compareRules    = 7
 	areaRules       = 7
 
-	roomRules   = 8
-	newestRules = 8
+	roomRules        = 8
+	areaRestoreRules = 8
+	newestRules      = 8
 )
 
 // SupportedRules returns the newest version of the rules that this build can apply.

@@ -314,6 +314,9 @@ func (s *State) forLearner(rules uint32) ([]byte, error) {
 	if rules < roomRules {
 		c.rules = min(c.rules, areaRules)
 	}
+	if rules < areaRestoreRules {
+		c.operators = c.olderOperators((*wallet.Operator).AtVersion10)
+	}
 	if rules < compareRules {
 		c = *c.withoutComparisons()
 	}

@@ -114,6 +114,8 @@ func guideBlocks(t *testing.T) map[string][]block {
 			all[page] = pageBlocks(t, page, "")
 		}
 	}
+	ownTest := pageBlocks(t, "operate/disasters.md", areaRunbook)
+	all["operate/disasters.md"] = slices.DeleteFunc(all["operate/disasters.md"], func(b block) bool { return slices.Contains(ownTest, b) })
 	plan, _, _ := strings.Cut(all["operate/install.md"][0].script, "edgereel cluster init")
 	all["operate/backup.md"] = slices.Insert(all["operate/backup.md"], 0, block{script: plan})
 	continued := map[string][]block{"operate/install.md": {firstPlayers}}

@@ -45,6 +45,8 @@ type Record struct {
 	Replaces []string `json:"replaces,omitempty"`
 	// WrittenMS is only for display.
 	WrittenMS int64 `json:"written_ms,omitzero"`
+	// Area is set only in the result of [Tree.DeclareArea], which describes no cluster.
+	Area *AreaTakeover `json:"area,omitempty"`
 
 	Origin
 }

@@ -11,6 +11,7 @@ type Tree struct {
 	byID map[string]Record
 	// current has each cluster's newest role and newest origin.
 	current map[string]Record
+	areas   []AreaTakeover
 }
 
 // With returns the union of the tree and more records.
@@ -21,6 +22,10 @@ func (t Tree) With(records ...Record) Tree {
 		next.byID[r.id()] = r
 	}
 	for _, r := range next.Records() {
+		if r.Area != nil {
+			next.areas = append(next.areas, *r.Area)
+			continue
+		}
 		if r.Parent == "" {
 			r.Origin = next.current[r.Cluster].Origin
 		}
@@ -141,10 +146,7 @@ func (t Tree) Successors(cluster string) (all []string) {
 // Declare returns r with its Revision and Replaces set. backedUp lists the signer's clusters in
 // the target, which need not have records.
 func (t Tree) Declare(r Record, backedUp []string) (Record, error) {
-	r.Revision = 1
-	for _, known := range t.byID {
-		r.Revision = max(r.Revision, known.Revision+1)
-	}
+	r.Revision = t.nextRevision()
 	next := t.With(r)
 	for _, other := range next.Clusters(backedUp...) {
 		if r.Role == Takeover && next.Related(other, r.Cluster) {
@@ -155,6 +157,14 @@ func (t Tree) Declare(r Record, backedUp []string) (Record, error) {
 		}
 	}
 	return r, nil
+}
+
+func (t Tree) nextRevision() uint64 {
+	next := uint64(1)
+	for _, known := range t.byID {
+		next = max(next, known.Revision+1)
+	}
+	return next
 }
 
 // Unreached returns the clusters that r newly replaces, but that may never read it. A voter reads

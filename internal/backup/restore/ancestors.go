@@ -48,7 +48,7 @@ func (r *run) readEpochs(ctx context.Context, s *shard) error {
 		if err != nil {
 			return err
 		}
-		if firstSeq = lastSeq + 1; cluster == "" {
+		if firstSeq = lastSeq + 1; cluster == "" || cluster == r.cfg.Cluster { // the restore of an area keeps the ID
 			continue
 		}
 		if !slices.Contains(rel.earlier, cluster) {

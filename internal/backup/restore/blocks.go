@@ -51,7 +51,7 @@ func (r *run) newestBlocks(ctx context.Context) (*newestBlocks, error) {
 	own := &newestBlocks{players: map[wallet.Hash]*block{}}
 	r.relatedLimits, r.read = map[wallet.ID][]wallet.LimitState{}, map[string]lineage.Positions{}
 	r.relatedErasures = map[string][]wallet.ID{}
-	for _, s := range r.shards {
+	for _, s := range r.allShards() {
 		if err := own.add(s.newest, s.newestJournal, r.cfg.Cluster); err != nil {
 			return nil, err
 		}

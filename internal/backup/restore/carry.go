@@ -12,6 +12,9 @@ import (
 // carryForward starts the new epoch, and applies what must not go back in time.
 func (r *run) carryForward(ctx context.Context) error {
 	blocks, err := r.newestBlocks(ctx)
+	if err == nil {
+		err = r.adoptWalletBlocks(ctx, blocks)
+	}
 	if err != nil {
 		return err
 	}
@@ -42,7 +45,11 @@ func (r *run) carryForward(ctx context.Context) error {
 	if err := r.shareRelatedLimits(); err != nil {
 		return err
 	}
-	return r.listUnclaimed(unclaimed)
+	abroad, err := r.carryAbroad(ctx, claims)
+	if err != nil {
+		return err
+	}
+	return r.listUnclaimed(append(unclaimed, abroad...))
 }
 
 func (r *run) meta() wallet.Meta {
@@ -53,9 +60,9 @@ func (r *run) meta() wallet.Meta {
 // version, so that a block from any shard is valid in all of them and ranks below the new
 // cluster's own blocks.
 func (r *run) startEpoch(ctx context.Context, blocks *newestBlocks) error {
-	r.result.Epoch = blocks.epoch + 1
+	r.result.Epoch = max(blocks.epoch+1, r.leastEpoch)
 	var all []shardsettings.Settings
-	for _, s := range r.shards {
+	for _, s := range r.allShards() {
 		all = append(all, shardsettings.Of(s.newest))
 	}
 	merged := shardsettings.Merge(all...)
@@ -120,6 +127,9 @@ func (r *run) carryErasures(ctx context.Context, blocks *newestBlocks) error {
 	var restored, newest []*wallet.Shard
 	for _, s := range r.shards {
 		restored, newest = append(restored, s.state.Shard), append(newest, s.newest)
+	}
+	for _, s := range r.healthy {
+		newest = append(newest, s.newest)
 	}
 	lacking, err := shardsettings.FindErasures(restored, newest, r.erasedElsewhere()...)
 	if err != nil {

@@ -7,5 +7,7 @@
 // the same snapshot of the result. The new cluster therefore has no moment in which it
 // serves the old state, and needs no membership change.
 //
+// [OpenArea] restores one area's shards into a running cluster instead.
+//
 // A restore writes only its lineage record to the target.
 package restore

@@ -58,6 +58,8 @@ type Config struct {
 	AsOfMS int64
 	Live   objectstore.Store
 
+	// Area is the area that [OpenArea] restores.
+	Area string
 	// AtMS is the ledger time up to which operations are restored, or backup.Latest.
 	AtMS int64
 	// AllowMissing restores as much as possible from a defective backup.

@@ -19,14 +19,16 @@ const maxEndSpread = 5 * time.Minute
 // the first phase of a restore and of a drill, and a verification runs it in memory.
 func (r *run) load(ctx context.Context) error {
 	for _, id := range r.newest.Keys.Shards {
-		r.shards = append(r.shards, &shard{ShardResult: ShardResult{Shard: id, OmittedSeq: r.omittedSeq(id), PrunedSeq: r.pruned(id).Last}})
+		if r.restores(id) {
+			r.shards = append(r.shards, &shard{ShardResult: ShardResult{Shard: id, OmittedSeq: r.omittedSeq(id), PrunedSeq: r.pruned(id).Last}})
+		}
 	}
 	for _, phase := range []func(context.Context) error{r.loadRegistry, r.checkKeys, r.reconcilePlacement, r.loadShards, r.findBlobs, r.loadKeyFiles} {
 		if err := phase(ctx); err != nil {
 			return err
 		}
 	}
-	if !r.needsJournals() {
+	if !r.needsJournals() || r.area != nil {
 		return nil
 	}
 	return r.findAncestors(ctx)

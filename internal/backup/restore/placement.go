@@ -75,6 +75,9 @@ func keepAreasTogether(next *placement.Placement, old placement.Areas, regions [
 
 // membersOf returns the nodes that get a replica of a group. Every voter has the registry.
 func (r *run) membersOf(group uint32) (voters, nonVoters []string) {
+	if r.area != nil { // its voters get the registry when they are admitted
+		return r.area.shardVoters[group], nil
+	}
 	if r.placement == nil {
 		return r.plan.Voters(0), nil
 	}

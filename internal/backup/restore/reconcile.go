@@ -124,10 +124,11 @@ func rowsOf[T interface{ row() []string }](items []T) func(csvtext.Writer) error
 
 func (r *run) listUnclaimed(byShard [][]wallet.ID) error {
 	return r.writeCSV(UnclaimedFile, "operator,wallet,currency,balance_minor,held_minor,debt_minor,erased", func(out csvtext.Writer) error {
+		shards := r.allShards()
 		for i, ids := range byShard {
 			for _, id := range ids {
 				r.result.UnclaimedWallets++
-				sh := r.shards[i].state.Shard
+				sh := shards[i].state.Shard
 				v, _ := sh.View(id)
 				if err := out.Write(cells(v.Operator, id, v.Currency.Code, v.BalanceMinor, v.HeldMinor, v.DebtMinor, sh.Closed(id))); err != nil {
 					return err

@@ -10,6 +10,8 @@ import (
 type Outline struct {
 	Cluster string `json:"cluster"` // the cluster that was backed up
 	Signer  string `json:"signer"`
+	// Area is set if only that area is restored. RestorePointMS and Shards then cover only its shards.
+	Area string `json:"area,omitempty"`
 	// SignerPinned is true if the caller specified the signer.
 	SignerPinned bool `json:"signer_pinned"`
 	// RestorePointMS is the time up to which the backup of every group is complete.
@@ -88,7 +90,7 @@ func (j *Job) Outline() Outline {
 
 // Result describes a finished restore.
 type Result struct {
-	Epoch  uint32        `json:"epoch"` // the new epoch of every shard
+	Epoch  uint32        `json:"epoch"` // the new epoch of every restored shard
 	Shards []ShardResult `json:"shards"`
 	Role   string        `json:"role,omitempty"` // takeover, copy or undeclared
 	// Replaced lists the clusters that a takeover stops.
@@ -114,6 +116,8 @@ type Result struct {
 	HeldOperators []string `json:"held_operators,omitempty"`
 	// HeldJackpots lists the operators whose pools take no rounds until an administrator resumes them.
 	HeldJackpots []string `json:"held_jackpots,omitempty"`
+	// LostLimits lists a restored area's wallets whose loss limits are lost, as far as other areas know.
+	LostLimits []string `json:"lost_limits,omitempty"`
 	// Undone names wallets and payments, so it stays out of a drill's report.
 	Undone *Undone `json:"-"`
 }
@@ -132,6 +136,8 @@ type ShardResult struct {
 	OmittedSeq uint64 `json:"omitted_seq,omitempty"`
 	// PrunedSeq is the sequence up to which the journal was deleted after the retention term.
 	PrunedSeq uint64 `json:"pruned_seq,omitempty"`
+	// SurvivorOps counts the operations up to ShardSeq that came from a survivor of the area.
+	SurvivorOps uint64 `json:"survivor_ops,omitempty"`
 	// These count the empty wallets, block operations and erasures from the newest state.
 	AddedWallets  int `json:"added_wallets"`
 	AddedBlocks   int `json:"added_blocks"`

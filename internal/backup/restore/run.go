@@ -12,6 +12,7 @@ import (
 	"github.com/edgereel/edgereel/internal/backup/lineage"
 	"github.com/edgereel/edgereel/internal/cluster/placement"
 	"github.com/edgereel/edgereel/internal/cluster/provision"
+	"github.com/edgereel/edgereel/internal/cluster/shardsettings"
 	"github.com/edgereel/edgereel/node/seeds"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/storage/memfs"
@@ -42,6 +43,14 @@ type run struct {
 	relatedLimits map[wallet.ID][]wallet.LimitState
 	// relatedErasures holds the wallets that each related cluster has erased.
 	relatedErasures map[string][]wallet.ID
+
+	// area is nil unless one area is restored. shards then has only that area's, and healthy the others.
+	area       *AreaJob
+	healthy    []*shard
+	leastEpoch uint32
+	owed       shardsettings.OwedBlocks
+	// trustRecords holds the trust record after each of the area's joins.
+	trustRecords [][]byte
 }
 
 // Run writes the new cluster's files to dir, in the layout of package provision. plan comes from
@@ -88,9 +97,13 @@ func (j *Job) build(ctx context.Context, plan provision.Plan, staging staging) (
 }
 
 func (r *run) eachShard(ctx context.Context, task func(context.Context, *shard) error) error {
-	return parallel(ctx, len(r.shards), func(ctx context.Context, i int) error {
-		if err := task(ctx, r.shards[i]); err != nil {
-			return fmt.Errorf("shard %d: %w", r.shards[i].Shard, err)
+	return eachOf(ctx, r.shards, task)
+}
+
+func eachOf(ctx context.Context, shards []*shard, task func(context.Context, *shard) error) error {
+	return parallel(ctx, len(shards), func(ctx context.Context, i int) error {
+		if err := task(ctx, shards[i]); err != nil {
+			return fmt.Errorf("shard %d: %w", shards[i].Shard, err)
 		}
 		return nil
 	})

@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 
 	"github.com/edgereel/edgereel/internal/backup"
 	"github.com/edgereel/edgereel/internal/backup/predecessor"
@@ -71,7 +70,7 @@ func (r *run) installSegments(ctx context.Context, shard uint32, journal *storag
 // omitUnreadable leaves a shard's segments up to lastSeq in the backup if the last one is cold, or in
 // a predecessor's target that is unreachable. The records that a restore undoes are always needed.
 func (r *run) omitUnreadable(id uint32, journal *storage.Journal, lastSeq uint64, cause error) bool {
-	s := r.shards[slices.Index(r.newest.Keys.Shards, id)]
+	s := r.shardByID(id)
 	mayReturn := errors.Is(cause, objectstore.ErrCold) || backup.DefectOf(cause) == "" && lastSeq <= r.inheritedSeq(id)
 	if !mayReturn || r.cfg.Segments == 0 || journal != s.journal {
 		return false

@@ -26,6 +26,8 @@ type shard struct {
 	newestJournal *storage.Journal
 
 	checkedPlayers int
+	// endedEpoch is the epoch of ShardSeq, in the restore of an area.
+	endedEpoch uint32
 }
 
 func (s *shard) close() (err error) {

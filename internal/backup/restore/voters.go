@@ -96,7 +96,7 @@ func (r *run) writeSnapshot(group uint32, write func(io.Writer) error) error {
 		return err
 	}
 	voters, nonVoters := r.membersOf(group)
-	return consensus.SeedSnapshot(withNonVoters{snapshots, nonVoters}, voters, write)
+	return consensus.SeedSnapshotAt(withNonVoters{snapshots, nonVoters}, r.seedOf(group), voters, write)
 }
 
 // fillVoters creates each voter's data directory. Immutable files are hard links, so the
@@ -130,7 +130,7 @@ func (r *run) fillVoter(ctx context.Context, node string) (err error) {
 			continue
 		}
 		err := errors.Join(
-			consensus.SeedTerm(store.Group(group)),
+			consensus.SeedTermAt(store.Group(group), r.seedOf(group)),
 			clone.Tree(ctx, r.groupDir(workSnapshots, group), store.SnapshotDir(group), clone.LinkOrCopy),
 			clone.Journal(ctx, r.groupDir(workJournal, group), store.JournalDir(group), clone.LinkOrCopy),
 			clone.Tree(ctx, string(keyfiles.DirOf(r.workDir, group)), string(keyfiles.DirOf(cfg.Data, group)), clone.LinkOrCopy),

@@ -32,7 +32,7 @@ func (r *run) readClaims(ctx context.Context, blocks map[wallet.Hash]*block) (ma
 	}
 	var mu sync.Mutex
 	claims := map[uint32][]claim{}
-	return claims, r.eachShard(ctx, func(ctx context.Context, s *shard) error {
+	return claims, eachOf(ctx, r.allShards(), func(ctx context.Context, s *shard) error {
 		return s.state.Shard.ScanClaims(func(c wallet.Claim) error {
 			found := claim{wallet: c.Wallet, operator: c.Operator, currency: c.Currency}
 			if len(blocks) > 0 || s.checkedPlayers < sampledPlayers {

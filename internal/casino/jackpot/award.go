@@ -53,6 +53,9 @@ func (b Book) Award(r wallet.JackpotReport) (Book, Award, error) {
 // the shard has not paid, which proves that the book can forget older awards. A retry gets the same
 // awards, except for those that the book knows to be paid. The result is never empty.
 func (b Book) AwardAll(r wallet.JackpotReport) (_ Book, awards []Award, _ error) {
+	if r.Epoch != b.Epochs[r.Shard] {
+		return b, nil, ErrNotOpen
+	}
 	next, _, err := b.Read(r)
 	if err != nil {
 		return b, nil, err

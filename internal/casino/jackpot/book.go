@@ -31,6 +31,8 @@ type Book struct {
 	Owed []Award `json:"owed,omitempty"`
 	// Recent holds the latest wins, oldest first.
 	Recent []Award `json:"recent,omitempty"`
+	// Epochs holds the epoch of the reports that count, for each shard whose area has been restored.
+	Epochs map[uint32]uint32 `json:"epochs,omitempty"`
 }
 
 // Pot holds the sums of one pot since it began, without seeds. Total and PaidMinor never fall.
@@ -120,6 +122,9 @@ func (b Book) Read(reports ...wallet.JackpotReport) (next Book, changed bool, er
 	for _, r := range reports {
 		if r.Cluster != b.Cluster || b.Cluster == "" {
 			return b, false, ErrNotOpen
+		}
+		if r.Epoch != b.Epochs[r.Shard] {
+			continue // it is from an old host, or must wait for Rebase
 		}
 		for _, c := range r.Counters {
 			if p := next.Pot(c.Pot); p.Readings[r.Shard].Less(c.Contributed) {

@@ -14,7 +14,13 @@ func (b Book) Open(cluster string, all []wallet.JackpotReport, nowMS int64) (Boo
 	if b.Cluster == cluster {
 		return b, nil
 	}
-	next, _, err := Book{Cluster: cluster, Pots: b.Pots, Recent: slices.Clone(b.Recent)}.Read(all...)
+	next := Book{Cluster: cluster, Pots: b.Pots, Recent: slices.Clone(b.Recent)}
+	for _, r := range all {
+		if r.Epoch != 0 {
+			next.Epochs = with(next.Epochs, r.Shard, r.Epoch)
+		}
+	}
+	next, _, err := next.Read(all...)
 	if err != nil {
 		return b, err
 	}

@@ -100,7 +100,7 @@ func TestEveryFieldOfAShardIsClassified(t *testing.T) {
 	for of, known := range map[reflect.Type]struct{ settings, others string }{
 		shard: {
 			"version byTokenSeq operators games quarantined directory",
-			`cluster number epoch epochs seq chain nowMS anchorMS anchorBy setBackMS resumedMS guessed steps accounts books cash cashOrder expired checkpoints tallies pots claims readings demo
+			`cluster number epoch epochs keptCluster seq chain nowMS anchorMS anchorBy setBackMS resumedMS guessed steps accounts books cash cashOrder expired checkpoints tallies pots claims readings demo
 			openRounds stateBytes stateBytesOf pins pinnedBy packedState applying work pack scratch slot fresh reading proposer sinceMS keysAdded`,
 		},
 		packed.Type:                          {"persons", "generations names wallets cashKeys keyFiles keyOrigins offloadedKeys keyCheck unlinked undone inRound inOutbox cashSinceMS"},

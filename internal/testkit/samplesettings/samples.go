@@ -77,7 +77,7 @@ func operator() *wallet.Operator {
 		Catalogue:  &wallet.OperatorCatalogue{Bets: bets, Games: []wallet.OfferedGame{{Game: "released", Version: "0.9", Modes: []string{"base"}, Bets: bets}}},
 		Currencies: []wallet.OperatorCurrency{{Currency: wallet.Currency{Code: "USDT", Exponent: 8}, MinStakeMinor: 1e7, MaxStakeMinor: 1e10}},
 
-		SeamlessCluster: "sample", JackpotCluster: "sample", Area: &wallet.OperatorArea{Name: "eu", Shards: []uint32{1, 2}},
+		SeamlessCluster: "sample", SeamlessEpoch: 2, JackpotCluster: "sample", Area: &wallet.OperatorArea{Name: "eu", Shards: []uint32{1, 2}},
 		Jackpots: []wallet.JackpotPool{{ID: "gold", Name: "Gold", Currency: "EUR", Games: []string{"released"}, Paused: true, Tiers: []wallet.JackpotTier{
 			{Name: "mini", RatePPM: 1000, SeedMinor: 10, OddsMinor: 10_000}, {Name: "grand", RatePPM: 1000, SeedMinor: 100, CapMinor: 10_000},
 		}, CapRule: wallet.CapRuleEqualShares, DisplayNames: []string{"Mini", "Grand"}}},

@@ -31,6 +31,8 @@ type backupRestore struct {
 	Plan            string         `help:"Plan of the new cluster, with a new cluster ID (default for a takeover: the plan in the backup, with the next ID)." placeholder:"FILE" type:"path"`
 	Out             string         `help:"Output directory. It must be new or empty, or hold an interrupted restore (default: the new cluster's ID)." placeholder:"DIR" type:"path"`
 	As              *lineage.Role  `help:"What the new cluster is: a takeover stops the old one's writes, and a copy is for tests." enum:"takeover,copy" placeholder:"ROLE"`
+	Area            string         `help:"Restore only this area, while the others keep playing. It needs --as takeover, and keeps all credentials." placeholder:"AREA"`
+	Cluster         string         `help:"With --area, the administrators' cluster file or name (default: $$EDGEREEL_CLUSTER)." placeholder:"FILE" type:"path"`
 	KeepCredentials bool           `help:"Let casinos keep their tokens and the old CA certificate after a takeover. Do not pass it if a key may have leaked."`
 	Time            *string        `help:"Restore the operations up to this time, in UTC unless it has a zone (default: all)." placeholder:"TIME"`
 	Segments        *uint64        `help:"Download only the newest N journal segments of each shard; the voters read the rest from the target. 0 downloads all (default: 16, or 0 with --plan)." placeholder:"N"`
@@ -71,6 +73,9 @@ even with --time. Later payments, rounds and grants are listed in DIR/undone-*.c
 docs/reference/reconcile.md. Open rounds are frozen. All old tokens become invalid, except
 those of the brands with --keep-credentials; see docs/operate/disasters.md.
 
+With --area, the cluster keeps its ID, and the result has only that area's voters. Stop
+them first. The other areas must be running, with a quorum of the registry.
+
 With --segments, the time to restore does not depend on the length of the history. After
 an interruption, repeat the command. It keeps what it has downloaded from S3.
 
@@ -78,6 +83,7 @@ Exit codes: 0 done, 1 rejected or failed, 2 usage.
 
 Examples:
   edgereel backup restore --target /mnt/backup --identity key.txt --as takeover
+  edgereel backup restore --target /mnt/backup --identity key.txt --as takeover --area us
   edgereel backup restore --target /mnt/backup --identity key.txt --plan plan.yaml --out prod-2 --time 2026-11-01T08:30:00Z --dry-run`
 }
 
@@ -92,6 +98,9 @@ func (b *backupRestore) Run(ctx context.Context, std *streams) error {
 	}
 	if b.Wait != nil && *b.Wait < 0 {
 		return usage("--wait must not be negative")
+	}
+	if b.Area != "" {
+		return b.restoreArea(ctx, std)
 	}
 	if in, ok := std.in.(*os.File); ok && isTerminal(in) {
 		if err := b.askRole(std); err != nil {
@@ -174,7 +183,7 @@ func explainDefect(err error, allowMissing bool) error {
 	case "", backup.ErrNoBackup, backup.ErrGap, backup.ErrWrongKey, backup.ErrWrongSigner, backup.ErrNewerFormat:
 		return err
 	case restore.ErrUnevenEnds:
-		return fmt.Errorf("%w; if no target has more, --allow-missing restores each shard as far as it goes", err)
+		return fmt.Errorf("%w; if no target has more, --allow-missing restores each shard as far as it goes, and --area restores only an area that is lost", err)
 	case backup.ErrChainMismatch:
 		return fmt.Errorf("%w; try the version of Edgereel that wrote the backup", err)
 	case restore.ErrMissingModule:

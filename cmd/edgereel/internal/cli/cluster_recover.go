@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"text/tabwriter"
+	"time"
 
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/admin"
 	"github.com/edgereel/edgereel/node"
@@ -17,13 +18,18 @@ import (
 
 // clusterRecover is `edgereel cluster recover`.
 type clusterRecover struct {
-	Config       string   `help:"The configuration of the stopped node, on this machine." required:"" placeholder:"FILE" type:"path"`
-	To           string   `help:"Id of the new cluster. Without it, the command only inspects the data directory." placeholder:"CLUSTER"`
-	From         []string `help:"The data directory of another stopped survivor, copied or mounted on this machine. Repeatable." placeholder:"DIR" type:"path" sep:"none"`
-	AllowMissing bool     `help:"With --from, continue even if no survivor has a rotated key or the module of a running game."`
-	DryRun       bool     `help:"Only inspect the data directories, even with --to."`
-	Yes          bool     `help:"Do not ask for confirmation."`
-	JSON         bool     `help:"Print JSON, see docs/cli-json.md."`
+	Config       string         `help:"The configuration of the stopped node, on this machine." required:"" placeholder:"FILE" type:"path"`
+	To           string         `help:"Id of the new cluster. Without it, the command only inspects the data directory." placeholder:"CLUSTER"`
+	From         []string       `help:"The data directory of another stopped survivor, copied or mounted on this machine. Repeatable." placeholder:"DIR" type:"path" sep:"none"`
+	AllowMissing bool           `help:"With --from, continue even if no survivor has a rotated key or the module of a running game."`
+	Area         string         `help:"Recover only this area, while the others keep playing. It needs --identity." placeholder:"AREA"`
+	Identity     string         `help:"With --area, the file with the backup's private key." placeholder:"FILE" type:"path"`
+	Cluster      string         `help:"With --area, the administrators' cluster file or name (default: $$EDGEREEL_CLUSTER)." placeholder:"FILE" type:"path"`
+	Out          string         `help:"With --area, the directory for the area's voters (default: CLUSTER-AREA)." placeholder:"DIR" type:"path"`
+	Wait         *time.Duration `help:"With --area, how long to wait for the old hosts' last uploads, as in backup restore." placeholder:"DURATION"`
+	DryRun       bool           `help:"Only inspect the data directories, even with --to."`
+	Yes          bool           `help:"Do not ask for confirmation."`
+	JSON         bool           `help:"Print JSON, see docs/cli-json.md."`
 }
 
 // recoverReport is the --json output of cluster recover.
@@ -77,12 +83,17 @@ data and must join with empty data directories. Every shard starts a new epoch. 
 seeds of open sessions become invalid, and open rounds are frozen until two
 approvers resolve them (edgereel round resolve).
 
+With --area, the cluster keeps its id, and the other areas keep playing. The command adds
+the survivors' logs to the area's backup, and otherwise works and reports like edgereel
+backup restore --area. It writes a new directory for each of the area's voters.
+
 Exit codes: 0 recovered or inspected, 1 rejected, 2 usage.
 
 Examples:
   edgereel cluster recover --config node.yaml --dry-run
   edgereel cluster recover --config node.yaml --to prod-2
-  edgereel cluster recover --config node.yaml --from /mnt/us-east-1/data --to prod-2`
+  edgereel cluster recover --config node.yaml --from /mnt/us-east-1/data --to prod-2
+  edgereel cluster recover --config node.yaml --area us --identity key.txt`
 }
 
 // Run inspects the data directory and, with --to, creates a new cluster from it.
@@ -92,6 +103,9 @@ func (r *clusterRecover) Run(ctx context.Context, std *streams) error {
 		return err
 	}
 	defer warnOfOtherOwner(std.err, cfg.Data)
+	if r.Area != "" {
+		return r.recoverArea(ctx, std, cfg)
+	}
 	opts := node.RecoverOptions{From: r.From, AllowMissing: r.AllowMissing}
 	remains, err := node.RemainsFrom(cfg, opts)
 	recovers := r.To != "" && !r.DryRun

@@ -12,6 +12,7 @@ import (
 	"crypto/ed25519"
 	"log/slog"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -54,9 +55,10 @@ type Config struct {
 	Replica  func(group uint32) Replica
 	LeaderOf func(group uint32) string
 	// AreaOf returns the area of a shard's home, or "". Held returns the shards of which this node has
-	// a replica. Both may be nil in a cluster without areas.
+	// a replica, and Epoch the epoch of one, or 0. They may be nil in a cluster without areas.
 	AreaOf func(group uint32) string
 	Held   func() []uint32
+	Epoch  func(shard uint32) uint32
 	// Interval, if not 0, replaces the default time between two reads of the target.
 	Interval time.Duration
 	Mesh     meshcall.Mesh
@@ -84,6 +86,8 @@ type State struct {
 	olderPeer bool
 	// growing is true while another cluster extends the backup that this one is behind.
 	growing bool
+	// readAt is when the lineage was last read in the target. uploadUntil is set by allowLastUploads.
+	readAt, uploadUntil time.Time
 }
 
 // Fence is safe for concurrent use.
@@ -97,6 +101,8 @@ type Fence struct {
 	// publish goroutine owns both.
 	saved        int
 	savedMissing []backup.End
+	// reachedEpochs has the epoch of a restored area for each local replica that has been seen in it.
+	reachedEpochs sync.Map
 }
 
 // New reads the data directory. It does not contact the target.
@@ -133,7 +139,7 @@ func (f *Fence) ReplacedBy() string { return f.State().ReplacedBy }
 // Another cluster may then be serving players.
 func (f *Fence) IsSidelined() bool {
 	s := f.State()
-	return f != nil && (s.ReplacedBy != "" || s.Behind != "" || s.tree.CopyOf(f.cfg.Cluster) != "")
+	return f != nil && (s.ReplacedBy != "" || s.Behind != "" || s.tree.CopyOf(f.cfg.Cluster) != "" || f.replacedArea(s) != nil)
 }
 
 // Serve handles Method. The caller must be a voter.
@@ -147,7 +153,10 @@ func (f *Fence) Serve(body []byte) ([]byte, error) {
 
 func (f *Fence) learn(tree lineage.Tree) {
 	f.update(func(s *State) {
-		s.tree = s.tree.With(tree.Records()...)
+		known := s.tree.AreaEpoch(f.cfg.Cluster)
+		if s.tree = s.tree.With(tree.Records()...); s.tree.AreaEpoch(f.cfg.Cluster) > known && f.replacedArea(*f.state.Load()) == nil {
+			f.allowLastUploads(s)
+		}
 		s.ReplacedBy, s.Successors = s.tree.ReplacedBy(f.cfg.Cluster), s.tree.Successors(f.cfg.Cluster)
 	})
 }
@@ -201,6 +210,7 @@ func (f *Fence) watchTarget(ctx context.Context) {
 		tree, err := target.Read(attempt)
 		f.learn(tree)
 		if checked(); err == nil {
+			f.update(func(s *State) { s.readAt = time.Now() })
 			pause, err = f.cfg.Interval, target.Write(attempt, f.cfg.SigningKey, f.State().tree)
 		}
 		if cancel(); ctx.Err() != nil {
@@ -217,13 +227,18 @@ func (f *Fence) watchTarget(ctx context.Context) {
 func (f *Fence) publish(ctx context.Context) {
 	defer f.save()
 	var reported State
+	var outdated error
 	told := map[string]time.Time{}
 	for ; ctx.Err() == nil; wait.For(ctx, min(peerInterval, f.cfg.Interval)) {
 		s := f.State()
 		if s.tree.Len() != reported.tree.Len() {
 			clear(told)
 		}
-		f.report(reported, s)
+		was := outdated
+		if outdated = f.replacedArea(s); outdated != nil && was == nil {
+			f.cfg.Log.Error("this node's area has been restored; it refuses writes", "advice", outdated)
+		}
+		f.report(reported, s, outdated != nil)
 		f.save()
 		if reported = s; s.tree.Len() > 0 {
 			f.tellPeers(ctx, s.tree, told)
@@ -231,11 +246,15 @@ func (f *Fence) publish(ctx context.Context) {
 	}
 }
 
-func (f *Fence) report(old, s State) {
-	f.cfg.Metrics.Lineage(s.ReplacedBy != "" || s.Behind != "", len(s.Successors), s.Err != nil)
+func (f *Fence) report(old, s State, outdated bool) {
+	f.cfg.Metrics.Lineage(s.ReplacedBy != "" || s.Behind != "" || outdated, len(s.Successors), s.Err != nil)
 	if s.Behind != "" && (old.Behind == "" || s.growing != old.growing) {
 		who := backup.Behind{Areas: f.behindAreas(s), Growing: s.growing}
-		f.cfg.Log.Error(who.Subject()+" is behind its own backup and refuses writes", "reason", s.Behind, "advice", who.Advice())
+		if len(who.Areas) > 0 {
+			f.cfg.Log.Error("an area is behind its own backup and refuses writes", "area", strings.Join(who.Areas, ", "), "reason", s.Behind, "advice", who.Advice())
+		} else {
+			f.cfg.Log.Error("this cluster is behind its own backup and refuses writes", "reason", s.Behind, "advice", who.Advice())
+		}
 	} else if s.Behind == "" && old.Behind != "" {
 		f.cfg.Log.Warn("this cluster is no longer behind its backup")
 	}

@@ -63,6 +63,8 @@ func (f *Fence) holds(s State, shard uint32) bool {
 // as this node can know. It does not block.
 func (f *Fence) Refusal(shard uint32) error {
 	switch s := f.State(); {
+	case f.isOutdated(s, shard):
+		return &wallet.Refusal{Effect: wallet.NotAppliedRetryable, Code: leader.CodeClusterReplaced, Detail: f.errOutdated(s, shard).Error()}
 	case f.stops(s, shard):
 		return &wallet.Refusal{Effect: wallet.NotAppliedRetryable, Code: leader.CodeClusterReplaced, Detail: f.behindText(s)}
 	case f.holds(s, shard):
@@ -89,7 +91,9 @@ func (f *Fence) await(ctx context.Context, done func(State) bool) {
 
 // uploadErr returns the reason why this node must not change the backup, or nil.
 func (f *Fence) uploadErr(s State) error {
-	switch {
+	switch replaced := f.replacedArea(s); {
+	case replaced != nil && time.Now().After(s.uploadUntil):
+		return replaced
 	case f.stopsNode(s):
 		return fmt.Errorf("%s: %s", s.Behind, f.behindText(s))
 	case s.unread != nil:

@@ -37,8 +37,7 @@ func (s Shard) uploadKeyFiles(ctx context.Context, w *backup.Writer, h *History,
 	defer func() { h.lacksKeyFiles = h.keyFiles < len(files) }()
 	if h.keyFiles == 0 && len(files) > 0 {
 		absent := func(i int) bool {
-			_, err := w.Stored(ctx, w.NameOf(backup.KeyFileManifest(s.ID, i, files[i].Digest)))
-			return err != nil
+			return checkStored(ctx, w, backup.KeyFileManifest(s.ID, i, files[i].Digest)) != nil
 		}
 		if h.keyFiles = len(files); absent(len(files) - 1) {
 			h.keyFiles = sort.Search(len(files)-1, absent)

@@ -31,7 +31,7 @@ func lacksAny(ctx context.Context, w *backup.Writer, files []backup.Manifest, fo
 	checks.SetLimit(parallelFileChecks)
 	for _, m := range files {
 		checks.Go(func() error {
-			_, err := w.Stored(ctx, w.NameOf(m))
+			err := checkStored(ctx, w, m)
 			if err == nil {
 				found.Store(m.Digest, true)
 			}
@@ -42,6 +42,16 @@ func lacksAny(ctx context.Context, w *backup.Writer, files []backup.Manifest, fo
 		return false, err
 	}
 	return true, nil
+}
+
+// checkStored takes another key file under the same number for a missing one. The old hosts of a
+// restored area may have uploaded it.
+func checkStored(ctx context.Context, w *backup.Writer, m backup.Manifest) error {
+	stored, err := w.Stored(ctx, w.NameOf(m))
+	if err == nil && stored.Digest != m.Digest {
+		return backup.ErrMissingManifest
+	}
+	return err
 }
 
 // Requires implements [Source]. It omits a file that this node lacks, because one that the

@@ -42,6 +42,9 @@ func (up *update) prepare(ctx context.Context, source Source) error {
 		}
 	}
 	up.background.applyTo(next, up.request, up.horizonMS())
+	if up.id != backup.Registry && next.HistorySeq > up.at.Seq { // a restored area would not continue those segments
+		next.HistorySeq = up.head.HistorySeq
+	}
 	if err := up.addEntries(ctx, source); err != nil {
 		return fmt.Errorf("upload entries: %w", err)
 	}

@@ -36,7 +36,7 @@ func (s *Store) Summary(o *wallet.Operator) *edgereelv1.Brand {
 		Revision: set.Revision, ChangedAtMs: set.ChangedAtMS, Profile: rulesMessage(set.Rules), HasCatalogue: set.Catalogue != nil,
 		FrameOrigins: set.FrameOrigins, TimeZone: cmp.Or(set.TimeZone, "UTC"),
 		AbandonedAfterMs: set.AbandonedAfterMS, RealityCheckIntervalMs: o.RealityCheckIntervalMS(), Currencies: currencyMessages(set.Currencies),
-		Seamless: o.Seamless(), OutboxHeld: o.Seamless() && set.SeamlessCluster != s.Cluster, JackpotsHeld: o.JackpotsHeld(s.Cluster),
+		Seamless: o.Seamless(), OutboxHeld: s.holdsOutbox(o), JackpotsHeld: o.JackpotsHeld(s.Cluster),
 		Languages: s.languageTags(o.Operator),
 	}
 }

@@ -30,9 +30,21 @@ func (s *Store) setSeamless(o *wallet.Operator, req *edgereelv1.SetBrandRequest)
 		return errors.New("this cluster is a test copy, which never calls a casino's wallet; " +
 			"if it has replaced the original, first run `edgereel round reveal --promoted-copy`")
 	case req.GetResumeOutbox(), req.GetSeamless() && !o.Seamless():
-		o.Settings.SeamlessCluster = s.Cluster
+		o.Settings.SeamlessCluster, o.Settings.SeamlessEpoch = s.Cluster, max(o.Settings.SeamlessEpoch, s.areaEpoch())
 	}
 	return nil
+}
+
+func (s *Store) areaEpoch() uint32 {
+	if s.AreaEpoch == nil {
+		return 0
+	}
+	return s.AreaEpoch()
+}
+
+// holdsOutbox reports whether any shard must not call a seamless operator's wallet.
+func (s *Store) holdsOutbox(o *wallet.Operator) bool {
+	return o.Seamless() && (o.Settings.SeamlessCluster != s.Cluster || o.Settings.SeamlessEpoch < s.areaEpoch())
 }
 
 // anyCurrencyVersion is the first ledger version that no node of v0.7.0 can follow.

@@ -57,6 +57,8 @@ type Store struct {
 	LedgerVersion func() uint8
 	// IsCopy reports whether the cluster is a test copy. It may be nil.
 	IsCopy func() bool
+	// AreaEpoch returns the epoch of the latest restore of an area, or 0. It may be nil.
+	AreaEpoch func() uint32
 	// Returns is needed only for operators with jackpots.
 	Returns Returns
 	// RecountPots adds every shard's latest contributions to the registry's pots. It may be nil.

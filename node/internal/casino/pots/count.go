@@ -52,7 +52,7 @@ func (s *Service) gather(ctx context.Context) (reports []wallet.JackpotReport, u
 }
 
 // count adds the shards' new contributions to the pots. It commits nothing if there are none. In a
-// new or restored cluster it opens the book, which needs every shard.
+// new or restored cluster it opens the book, which needs every shard, as does a restored area.
 func (s *Service) count(ctx context.Context) error {
 	if s.cfg.Fenced() {
 		return errors.New("the cluster is read-only")
@@ -60,7 +60,9 @@ func (s *Service) count(ctx context.Context) error {
 	began := time.Now()
 	reports, unread := s.gather(ctx)
 	op := &registry.CountPots{}
-	if book := s.cfg.Registry.State().Jackpots(); book.Cluster == s.cfg.Cluster {
+	if book := s.cfg.Registry.State().Jackpots(); book.Cluster == s.cfg.Cluster && len(unread) == 0 && book.NeedsRebase(reports) {
+		op.Rebases, op.Reports = true, reports
+	} else if book.Cluster == s.cfg.Cluster {
 		op.Reports = grown(book, reports)
 	} else if len(unread) == 0 {
 		op.Opens, op.Reports = s.cfg.Cluster, reports

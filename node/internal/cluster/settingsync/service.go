@@ -45,6 +45,8 @@ type request struct {
 	// BlocksAfter selects the next page of player blocks after this lookup digest, in place of
 	// the other settings.
 	BlocksAfter []byte `json:"blocks_after,omitempty"`
+	// Owed makes the shard give these wallets their blocks.
+	Owed []shardsettings.OwedBlock `json:"owed,omitempty"`
 }
 
 // Read returns each shard's approval policy and operators. It may omit everything of an operator's
@@ -129,6 +131,8 @@ func (s Service) respond(ctx context.Context, req request) (_ []wallet.Op, err e
 	}
 	var settings shardsettings.Settings
 	switch blocks := len(req.BlocksAfter) == len(wallet.Hash{}); {
+	case len(req.Owed) > 0:
+		return nil, s.adoptOwed(ctx, r.Group, req.Owed)
 	case req.Inherit && blocks:
 		return s.inheritBlocks(ctx, r.Group, req.BlocksAfter)
 	case req.Inherit:
