@@ -158,6 +158,33 @@ func TestSize_CashAndPersons(t *testing.T) {
 	runtime.KeepAlive(s)
 }
 
+// An upgraded shard sheds its ids one file at a time, and gets their memory back.
+func TestSize_UpgradeShedsKeys(t *testing.T) {
+	const n, fileKeys = 200_000, 4096
+	before, s := heap(), New()
+	s.epoch, s.version, s.seq, s.nowMS = 1, versionKeyRecords-1, 300_000_000, 1_750_000_000_000
+	for i := range uint64(n) {
+		var key ID
+		binary.BigEndian.PutUint64(key[:], i)
+		s.keepCash(cashKey{packed: key}, &cashRecord{kind: KindDeposit, amount: 5000})
+	}
+	for range 100 {
+		s.cashKeys.expire()
+	}
+	full := heap() - before
+	s.version = versionKeyRecords
+	for count := s.KeysToOffload(fileKeys); count > 0; count = s.KeysToOffload(fileKeys) {
+		op := &OffloadKeys{File: KeyFile{Keys: count, Digest: sha256.Sum256(s.NextKeyFile(count))}}
+		if _, err := s.applyOp(op); err != nil || count > fileKeys {
+			t.Fatalf("a file of %d keys: %v", count, err)
+		}
+	}
+	if inMemory, inFiles := s.CountKeys(); inMemory >= fileKeys*3/2 || inMemory+inFiles != n || heap() > before+full/15 {
+		t.Errorf("%d keys are in memory and %d in files, and the heap went from %d to %d bytes", inMemory, inFiles, full, heap()-before)
+	}
+	runtime.KeepAlive(s)
+}
+
 // TestSize_Blocks weighs a shard's copy of a self-exclusion, with its idempotency key.
 func TestSize_Blocks(t *testing.T) {
 	const n = 20_000

@@ -39,7 +39,7 @@ func exampleShard(b *testing.B, wallets, payments int) *Shard {
 	for paid := 0; paid < payments || s.KeysToOffload(MaxKeyFileKeys) == 0; paid++ {
 		if count := s.KeysToOffload(MaxKeyFileKeys); count > 0 {
 			op := &OffloadKeys{File: KeyFile{Keys: count, Digest: sha256.Sum256(s.NextKeyFile(count))}}
-			if _, err := op.apply(s); err != nil {
+			if _, err := s.applyOp(op); err != nil {
 				b.Fatal(err)
 			}
 		}

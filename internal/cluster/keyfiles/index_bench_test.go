@@ -20,7 +20,7 @@ func BenchmarkFind(b *testing.B) {
 	for _, r := range *s.runs.Load() {
 		cachedBytes += len(r.top)
 	}
-	b.Logf("indexing took %s, and the index keeps %d kB in memory", time.Since(began), cachedBytes/1000)
+	indexing := time.Since(began)
 	for _, used := range []bool{false, true} {
 		b.Run(fmt.Sprint("used=", used), func(b *testing.B) {
 			for b.Loop() {
@@ -38,6 +38,8 @@ func BenchmarkFind(b *testing.B) {
 					b.Fatalf("found %d records: %v", len(check.Found), err)
 				}
 			}
+			b.ReportMetric(indexing.Seconds(), "indexing-s")
+			b.ReportMetric(float64(cachedBytes)/1e3, "cached-kB")
 		})
 	}
 }

@@ -228,15 +228,17 @@ func (k *Keeper) watch(ctx context.Context) error {
 	behind := k.index.behind(files)
 	searchable := len(behind) <= maxUnindexed && !slices.ContainsFunc(behind, k.cfg.Dir.lacks)
 	k.ready.Store(searchable && !k.fetching.failing.Load())
-	switch leads := k.cfg.Group.Leads(); {
+	leads := k.cfg.Group.Leads()
+	if due && leads {
+		k.offloading.wakeUp()
+	}
+	switch {
 	case !k.Ready() && leads:
 		ctx, cancel := context.WithTimeout(ctx, callTimeout)
 		defer cancel()
 		return k.cfg.Group.GiveToReady(ctx)
 	case !searchable:
 		k.watching.wakeUp() // an election can come at any moment
-	case due && leads:
-		k.offloading.wakeUp()
 	}
 	return nil
 }

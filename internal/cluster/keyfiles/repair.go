@@ -35,8 +35,8 @@ func (k *Keeper) complete(ctx context.Context) (failed error) {
 	if len(lost) == 0 {
 		return nil
 	}
-	k.fetching.failing.Store(true) // a rebuild can take minutes
-	mayRebuild, began := !time.Now().Before(k.rebuildAt), time.Now()
+	// A rebuild can take minutes, so the voters get a second round. They may only be starting.
+	mayRebuild, began := k.fetching.failing.Load() && !time.Now().Before(k.rebuildAt), time.Now()
 	for _, f := range lost {
 		err := k.fetch(ctx, f) // a voter may have returned, or have rebuilt it
 		if err != nil && mayRebuild && ctx.Err() == nil {
