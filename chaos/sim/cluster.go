@@ -254,7 +254,7 @@ func (c *Cluster) start(ctx context.Context, m *Member, hasPublicPort bool) erro
 	m.Node, err = node.New(ctx, node.Options{
 		CasinoTransport: toCasino,
 		Config:          m.config, Telemetry: tel, Sockets: sockets, Games: trials.Program(), Gate: &seededGate{push.InProcess{Workers: 1}, c.cfg.Seed},
-		SegmentRecords: c.cfg.SegmentRecords, Now: m.clock.now, MeshIdle: 4 * c.cfg.Heartbeat, LookupNetIP: c.lookUp,
+		SegmentRecords: c.cfg.SegmentRecords, KeyFileKeys: c.cfg.keyFileKeys(), Now: m.clock.now, MeshIdle: 4 * c.cfg.Heartbeat, LookupNetIP: c.lookUp,
 		OnJackpotStep: func(_ context.Context, step string, shard uint32) { c.jackpots.reach(step, shard, dead) },
 		Storage: func(s *storage.Config) {
 			if c.cfg.restoreFrom == nil && !m.restored { // a restore writes its log to real files

@@ -154,6 +154,7 @@ func run(ctx context.Context, cfg Config) (result Result, err error) {
 		result.violation("%v", err)
 	}
 	result.Stopped, result.CasinoKills, result.cuts = c.stopped, c.casinoKills, c.cuts
+	result.Violations = append(result.Violations, people.violations...)
 	records := people.history()
 	if cfg.History != nil {
 		cfg.History(records)

@@ -35,7 +35,7 @@ const (
 
 // workload simulates all users, with one client per region. Players play the games,
 // cashiers move money in and out of the players' wallets, and readers read them. Each
-// goroutine owns its client handles, and mu guards records.
+// goroutine owns its client handles, and mu guards records and violations.
 type workload struct {
 	clients  []*client.Client
 	recorder *load.Recorder
@@ -51,8 +51,9 @@ type workload struct {
 	jackpots bool
 	displays [2][]prizes.Display
 
-	mu      sync.Mutex
-	records []history.Record
+	mu         sync.Mutex
+	records    []history.Record
+	violations []string
 }
 
 // newWorkload opens a client in every region and funds one wallet per player.
@@ -182,7 +183,10 @@ type cashier struct {
 type payment struct{ wallet, key string }
 
 func (k *cashier) run(ctx, calls context.Context) {
-	for ctx.Err() == nil {
+	for payments := 1; ctx.Err() == nil; payments++ {
+		if payments%revisitEvery == 0 {
+			k.reverseOldest(calls)
+		}
 		k.w.pause(ctx, k.rng)
 		k.w.pause(ctx, k.rng)
 		key, err := k.c.NewKey()
