@@ -1,0 +1,308 @@
+package e2e
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/cmd/edgereel/internal/cputime"
+	"github.com/edgereel/edgereel/consensus"
+	"github.com/edgereel/edgereel/internal/backup"
+	"github.com/edgereel/edgereel/internal/backup/restore"
+	"github.com/edgereel/edgereel/internal/cluster/provision"
+	"github.com/edgereel/edgereel/internal/testkit/nodes"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
+	"github.com/edgereel/edgereel/internal/testkit/released"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/wallet"
+)
+
+// One of the twelve shards in the sizing guide's example has this many wallets and live ids.
+const (
+	exampleWallets  = 1_000_000 / 12
+	examplePayments = 10 * 86400 * 124 / 12
+)
+
+// exampleShard is a cluster with a backup, whose wallets are all in the first of three shards.
+type exampleShard struct {
+	*tableTrial
+	backupDir string
+	wallets   []string
+	// oldPayments were made under the ids old-0 and so on, and newPayments under new-0.
+	oldPayments int
+	newPayments atomic.Int64
+}
+
+// TestLong_SizingExample takes one shard of the sizing guide's example through a start, a kill, a
+// replaced voter and a restore, and compares its CPU time with that of a new cluster of v0.7.0. It
+// has a twentieth of that size unless EDGEREEL_LONG is "all" or EDGEREEL_EXAMPLE_PERCENT is set.
+func TestLong_SizingExample(t *testing.T) {
+	tier.Long(t)
+	percent := map[bool]int{true: 100, false: 5}[os.Getenv("EDGEREEL_LONG") == "all"]
+	if set, err := strconv.Atoi(os.Getenv("EDGEREEL_EXAMPLE_PERCENT")); err == nil {
+		percent = set
+	}
+	x := startExampleShard(t, program(t), exampleWallets*percent/100)
+	x.fill(examplePayments * percent / 100)
+	x.measureStart()
+	x.logFiles()
+	x.stopFounders()
+	x.startWithBackup()
+	x.ok(x.run("backup", "now"))
+	x.compareWith(startExampleShard(t, released.V070.Program(t), 256))
+
+	x.payThrough("the leader is killed", func() {
+		var status struct{ Shards []struct{ Leader string } }
+		x.ask(&status, "cluster", "status")
+		leader := status.Shards[0].Leader
+		x.hand[leader].end(t, syscall.SIGKILL)
+		x.wantOldPaymentsKnown()
+		x.start(leader)
+		x.awaitLog(leader, "node started")
+	})
+	x.payThrough("the home voter is replaced", func() {
+		x.hand["eu-1"].end(t, syscall.SIGKILL)
+		x.join("eu-2", "voter", "--replace", "eu-1")
+		poll.Until(t, "the new voter does not lead", 30*time.Minute, func() bool {
+			var status struct{ Shards []struct{ Leader string } }
+			x.ask(&status, "cluster", "status")
+			return status.Shards[0].Leader == "eu-2"
+		})
+		x.wantOldPaymentsKnown()
+	})
+	x.sample("new voter", strconv.Itoa(x.hand["eu-2"].pid()))
+	x.ok(x.run("backup", "now"))
+	x.restoreAndCheck()
+}
+
+func startExampleShard(t *testing.T, bin string, wallets int) *exampleShard {
+	t.Helper()
+	dir := t.TempDir()
+	for _, path := range []string{devBackup(dir), filepath.Dir(devBackupKey(dir))} {
+		if err := os.MkdirAll(path, 0o700); err != nil {
+			t.Fatal(err)
+		}
+	}
+	h := startShardedHosts(t, bin, "", len(founders))
+	h.connect()
+	x := &exampleShard{tableTrial: &tableTrial{hosts: h, peakMiB: map[string]int{}}, backupDir: dir, wallets: make([]string, wallets)}
+	x.each(wallets, 256, func(i int) error {
+		res, err := x.client.Operator(x.file.OperatorToken).OpenWallet(t.Context(), &edgereelv1.OpenWalletRequest{Player: fmt.Sprint("p", i), Currency: "EUR", HomeRegion: "eu"})
+		x.wallets[i] = res.GetWallet().GetWallet()
+		return err
+	})
+	x.stopFounders()
+	return x
+}
+
+func (x *exampleShard) stopFounders() {
+	for _, node := range founders {
+		x.end(node)
+	}
+}
+
+// each runs count tasks on some goroutines, and retries those that fail.
+func (x *exampleShard) each(count, goroutines int, task func(i int) error) {
+	var next atomic.Int64
+	var work sync.WaitGroup
+	for range goroutines {
+		work.Go(func() {
+			for i := int(next.Add(1)) - 1; i < count && !x.t.Failed(); i = int(next.Add(1)) - 1 {
+				for err, began := task(i), time.Now(); err != nil; err = task(i) {
+					if <-time.After(100 * time.Millisecond); time.Since(began) > 2*time.Minute {
+						x.t.Errorf("task %d: %v", i, err)
+						return
+					}
+				}
+			}
+		})
+	}
+	if work.Wait(); x.t.Failed() {
+		x.t.FailNow()
+	}
+}
+
+// fill runs the voters in this process, because the API would take several times as long.
+func (x *exampleShard) fill(payments int) {
+	x.oldPayments = payments
+	filled := x.t.Run("fill", func(t *testing.T) {
+		var configs []config.Config
+		for _, name := range founders {
+			cfg, err := restore.NodeConfig(provision.Folder(x.dir), name)
+			x.must(err)
+			cfg.Raft.HeartbeatMS, cfg.Raft.ElectionMS = 2000, 2000 // the three share their CPUs with the load
+			configs = append(configs, cfg)
+		}
+		began, voters := time.Now(), nodes.Launcher{}.Start(t, configs...)
+		var mostInMemory atomic.Uint64
+		x.each(payments, 1024, func(i int) error {
+			id, err := wallet.ParseID(x.wallets[i%len(x.wallets)])
+			if err != nil {
+				return err
+			}
+			op := &wallet.Deposit{Cash: wallet.Cash{Operator: "acme", Wallet: id, TransactionID: fmt.Sprint("old-", i), AmountMinor: 5000, Currency: "EUR"}}
+			leader := max(0, slices.IndexFunc(voters, func(n *nodes.Node) bool { return n.Group(1).Leads() }))
+			_, err = voters[leader].Group(1).Submit(t.Context(), consensus.Task{
+				Wallet: id, Prepare: func(_ context.Context, view func(func(*wallet.Shard))) (checked wallet.Op, _ *wallet.Result, _ error) {
+					view(func(sh *wallet.Shard) {
+						inMemory, _ := sh.CountKeys()
+						mostInMemory.Store(max(mostInMemory.Load(), inMemory))
+						checked = sh.WithNewKeys(op)
+					})
+					return checked, nil, nil
+				},
+			})
+			return err
+		})
+		t.Logf("%d wallets and %d payments in %.0f s, with at most %d keys in memory", len(x.wallets), payments, time.Since(began).Seconds(), mostInMemory.Load())
+	})
+	if !filled {
+		x.t.FailNow()
+	}
+}
+
+// startWithBackup starts the founders, which have no backup until then.
+func (x *exampleShard) startWithBackup() {
+	recipient, err := backup.NewIdentity(devBackupKey(x.backupDir))
+	x.must(err)
+	for _, node := range founders {
+		path := x.path(node, "node.yaml")
+		write(x.t, path, fmt.Appendf(readFile(x.t, path), "backup: {target: {url: %q}, recipients: [%s]}\n", devBackup(x.backupDir), recipient))
+	}
+	x.startPlanned(founders)
+}
+
+func (x *exampleShard) cpuTime() (sum time.Duration) {
+	for _, node := range founders {
+		sum += cputime.Of(x.hand[node].pid())
+	}
+	return sum
+}
+
+func (x *exampleShard) pay(kind string, i int) (*edgereelv1.CashResponse, error) {
+	return x.client.Operator(x.file.OperatorToken).Deposit(x.t.Context(), &edgereelv1.DepositRequest{
+		Wallet: x.wallets[i%len(x.wallets)], TransactionId: fmt.Sprint(kind, "-", i), AmountMinor: 5000, Currency: "EUR",
+	})
+}
+
+func (x *exampleShard) payNew(count, goroutines int) {
+	first := int(x.newPayments.Add(int64(count))) - count
+	x.each(count, goroutines, func(i int) error { _, err := x.pay("new", first+i); return err })
+}
+
+// wantOldPaymentsKnown retries payments from all parts of the history.
+func (x *exampleShard) wantOldPaymentsKnown() {
+	const samples = 50
+	x.each(samples, 4, func(i int) error {
+		res, err := x.pay("old", i*(x.oldPayments/samples))
+		if err == nil && !res.GetRepeat() {
+			x.t.Errorf("sample %d was booked again", i)
+		}
+		return err
+	})
+}
+
+// measureStart counts a voter's CPU time until the shard has taken a payment.
+func (x *exampleShard) measureStart() {
+	began := time.Now()
+	x.startPlanned(founders)
+	x.payNew(1, 1)
+	name := "voter of " + filepath.Base(x.dir) + " at its start"
+	for _, node := range founders {
+		x.sample(name, strconv.Itoa(x.hand[node].pid()))
+	}
+	x.t.Logf("%s: a payment after %.1f s and %.2f s of CPU time, %d MiB", name, time.Since(began).Seconds(), x.cpuTime().Seconds()/float64(len(founders)), x.peakMiB[name])
+	x.wantOldPaymentsKnown()
+}
+
+func (x *exampleShard) logFiles() {
+	for _, pattern := range []string{"expired/1/*.keys", "expired/1/*.index", "snapshots/*1/*/*"} {
+		paths, _ := filepath.Glob(x.path(founders[1], "data", pattern))
+		var bytes int64
+		for _, path := range paths {
+			if info, err := os.Stat(path); err == nil {
+				bytes += info.Size()
+			}
+		}
+		x.t.Logf("%s: %d files, %.1f MB", pattern, len(paths), float64(bytes)/1e6)
+	}
+}
+
+// compareWith alternates between the clusters, and logs the ratios of their voters' CPU times.
+func (x *exampleShard) compareWith(young *exampleShard) {
+	const pairs, payments, rounds = 7, 4000, 3000
+	young.startWithBackup()
+	for _, load := range []struct {
+		name  string
+		count int
+		run   func(*exampleShard)
+	}{
+		{"payment", payments, func(c *exampleShard) { c.payNew(payments, 32) }},
+		{"round", rounds, func(c *exampleShard) {
+			c.ok(c.run("play", "--game", "comet-spins", "--rounds", strconv.Itoa(rounds), "--players", "30"))
+		}},
+	} {
+		var ratios, micros []float64
+		for range 1 + pairs {
+			var used [2]time.Duration
+			for i, c := range []*exampleShard{x, young} {
+				before := c.cpuTime()
+				load.run(c)
+				used[i] = c.cpuTime() - before
+			}
+			ratios, micros = append(ratios, used[0].Seconds()/used[1].Seconds()), append(micros, used[1].Seconds()*1e6/float64(load.count))
+		}
+		// The first pair warms up.
+		x.t.Logf("CPU time of a %s against v0.7.0: %.2f, of %.0f µs", load.name, slices.Sorted(slices.Values(ratios[1:])), micros[1:])
+	}
+	young.stopFounders()
+}
+
+// payThrough makes one payment after the other during an event, and logs the longest.
+func (x *exampleShard) payThrough(event string, happen func()) {
+	var done atomic.Bool
+	var payer sync.WaitGroup
+	var longest time.Duration
+	payer.Go(func() {
+		for !done.Load() {
+			began := time.Now()
+			x.payNew(1, 1)
+			longest = max(longest, time.Since(began))
+			<-time.After(20 * time.Millisecond)
+		}
+	})
+	defer func(began time.Time) {
+		done.Store(true)
+		payer.Wait()
+		x.t.Logf("%s: over after %.0f s, and the longest payment took %.2f s", event, time.Since(began).Seconds(), longest.Seconds())
+	}(time.Now())
+	happen()
+}
+
+func (x *exampleShard) restoreAndCheck() {
+	from := []string{"--target", devBackup(x.backupDir), "--identity", devBackupKey(x.backupDir)}
+	for _, node := range []string{"eu-2", "us-1", "ap-1"} {
+		x.end(node)
+	}
+	h := newHosts(x.t, x.bin, "restored", len(founders))
+	plan := "cluster: restored\noperators: [{id: acme, jurisdiction: MT}, {id: rival, jurisdiction: MT}]\nnodes:\n"
+	for _, node := range founders {
+		plan += fmt.Sprintf("  - {node: %s, region: %s, address: %q}\n", node, regionOf(node), h.address(node))
+	}
+	write(x.t, filepath.Join(h.home, "plan.yaml"), []byte(plan))
+	x.measure("restore", slices.Concat([]string{"backup", "restore", "--plan", filepath.Join(h.home, "plan.yaml"), "--out", h.dir, "--yes"}, from)...)
+	x.hosts = h
+	x.measureStart()
+	x.measure("drill", slices.Concat([]string{"backup", "drill"}, from)...)
+	x.measure("ledger verify", "ledger", "verify", "--cluster", x.clusterFile())
+}
