@@ -226,7 +226,7 @@ func (x *exampleShard) measureStart() {
 }
 
 func (x *exampleShard) logFiles() {
-	for _, pattern := range []string{"expired/1/*.keys", "expired/1/*.index", "snapshots/*1/*/*"} {
+	for _, pattern := range []string{"expired/1/*.keys", "expired/1/*.index", "snapshots/*1/*.snap"} {
 		paths, _ := filepath.Glob(x.path(founders[1], "data", pattern))
 		var bytes int64
 		for _, path := range paths {
