@@ -141,7 +141,7 @@ func Verify(ctx context.Context, dir string) (*Result, error) {
 func (e *evidence) judge(ctx context.Context) (*Result, error) {
 	r := &Result{
 		Schema: Schema, Scenario: e.scenario.Name, Proves: e.scenario.Proves, Environment: e.environment,
-		Seconds: time.Duration(e.timeline.EndedNS - e.timeline.BeganNS).Seconds(), Reasons: []string{}, Problems: []check.Problem{}, Shards: []verify.Shard{},
+		Seconds: time.Duration(e.timeline.EndedNS - e.timeline.BeganNS).Seconds(), Reasons: []string{}, Faults: []Outage{}, Problems: []check.Problem{}, Shards: []verify.Shard{},
 		BusyPercent: e.timeline.BusyPercent, Timeline: e.timeline, Records: e.records,
 		Layout: e.layout(), BeganAtMS: time.Unix(0, e.timeline.BeganNS).UnixMilli(), Played: e.scenario, Ports: e.timeline.Ports,
 	}
