@@ -38,7 +38,7 @@ func OpenOrigin(cfg *config.Config) (*Origin, error) {
 		if err != nil {
 			return nil, err
 		}
-		store, err := target.OpenDetached(p.Target)
+		store, err := openTarget(p.Target, segments.AsOfMS)
 		if err != nil {
 			return nil, fmt.Errorf("restored_from: %w", err)
 		}
@@ -46,6 +46,14 @@ func OpenOrigin(cfg *config.Config) (*Origin, error) {
 	}
 	o.lifetime, o.quit = context.WithCancel(context.Background())
 	return o, nil
+}
+
+// openTarget does not detach a bucket that is read as of an earlier time, which would hide its versions.
+func openTarget(t config.Target, asOfMS int64) (objectstore.Store, error) {
+	if asOfMS != 0 {
+		return target.Open(t)
+	}
+	return target.OpenDetached(t)
 }
 
 // StopReading cancels current and future downloads.
