@@ -6,8 +6,10 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"maps"
 	"net/http"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -80,9 +82,21 @@ func (s *Set) Configure(list []config.SeamlessWallet) {
 // Reload reads the files of the last call to Configure again.
 func (s *Set) Reload() { s.Configure(*s.settings.Load()) }
 
-// Check returns the reason why Configure could not use an operator's files.
+// Check returns the reason why Configure could not use an operator's files. If they are fine, but
+// Configure has left the operator without a link, Check adds one. A mount may just have been slow.
 func (s *Set) Check(cfg config.SeamlessWallet) error {
-	_, err := s.open(cfg)
+	link, err := s.open(cfg)
+	for err == nil {
+		old := s.links.Load()
+		if (*old)[cfg.Operator] != nil || !slices.Contains(*s.settings.Load(), cfg) {
+			break
+		}
+		next := maps.Clone(*old)
+		if next[cfg.Operator] = link; s.links.CompareAndSwap(old, &next) {
+			s.Log.Info("a seamless wallet's files have become usable", "operator", cfg.Operator)
+			break
+		}
+	}
 	return err
 }
 
