@@ -23,6 +23,7 @@ import (
 	"github.com/edgereel/edgereel/internal/testkit/nodes"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/internal/util/wait"
+	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/transport/simnet"
 )
@@ -51,6 +52,8 @@ type gameDay struct {
 	issuer  token.Issuer
 	configs []config.Config
 	voters  []*nodes.Node
+	// launcher makes the nodes record their digests, which show a restart.
+	launcher nodes.Launcher
 	// onProgress receives the runs' messages.
 	onProgress func(string)
 	// blocked has what the runner cannot reach: everything, or "tcp ADDRESS".
@@ -87,7 +90,8 @@ func simulateGameDayOn(t *testing.T, planText string, test func(*testing.T, *gam
 			cfg.Peers[i+1].Browser = "https://" + cfg.Browser.Address
 			g.configs, g.access.Nodes = append(g.configs, cfg), append(g.access.Nodes, client.Node{Name: n.Node, Region: n.Region, Address: n.Public})
 		}
-		g.voters = nodes.Launcher{}.Start(t, g.configs...)
+		g.launcher.Options = func(o *node.Options) { o.Binary = filepath.Join(dir, "plan.yaml") }
+		g.voters = g.launcher.Start(t, g.configs...)
 		g.restoreLinks()
 		nodes.AwaitReady(t, g.voters[0].Node, g.voters[1].Node, g.voters[2].Node)
 		g.client, err = client.New(g.ctx, client.Config{Nodes: g.access.Nodes[1:], CA: g.access.CA})
@@ -168,9 +172,9 @@ func (g *gameDay) warnings(brand string) string {
 // wantTidy checks that a run has left no money, and that the audit log has its start and its end.
 func (g *gameDay) wantTidy(outcome string) {
 	g.t.Helper()
-	node, err := g.client.Node("us-east-1", g.as("gameday").Token)
+	voter, err := g.client.Node("us-east-1", g.as("gameday").Token)
 	g.must(err)
-	log, err := node.ReadAuditLog(g.ctx, &edgereelv1.ReadAuditLogRequest{Operator: "gameday", Action: "token"})
+	log, err := voter.ReadAuditLog(g.ctx, &edgereelv1.ReadAuditLogRequest{Operator: "gameday", Action: "token"})
 	g.must(err)
 	if e := log.GetEvents(); len(e) != 2 || !strings.Contains(e[0].GetReason(), "starts test: ") || !strings.Contains(e[1].GetReason(), "ended: "+outcome+"; took back") {
 		g.t.Errorf("the audit log has %v", e)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -41,10 +42,18 @@ func (s *scope) nodes() []string {
 
 // guardScope aborts the run, which heals its faults, if they reach further than the scenario declares.
 func (in *existing) guardScope(ctx context.Context, abort context.CancelCauseFunc) {
+	// untouched has the statuses from before the first fault, of the nodes that no fault has selected.
+	untouched, began := in.observer.view(), false
 	for streak := 0; wait.For(ctx, pollInterval); {
 		selected, now := in.scope.nodes(), in.observer.view()
+		if began = began || len(selected) > 0; !began {
+			maps.Copy(untouched, now)
+		}
+		for _, node := range selected {
+			delete(untouched, node)
+		}
 		spared := slices.DeleteFunc(in.run.names(), func(node string) bool { return slices.Contains(selected, node) })
-		trouble := in.strayTrouble(now, spared)
+		trouble := in.strayTrouble(now, untouched, spared)
 		if streak++; trouble == "" || len(selected) == 0 {
 			streak = 0
 		}
@@ -58,18 +67,23 @@ func (in *existing) guardScope(ctx context.Context, abort context.CancelCauseFun
 }
 
 // strayTrouble describes what is wrong with the nodes that should be unaffected, or returns "".
-func (in *existing) strayTrouble(now statuses, spared []string) string {
-	var lost, silent []string
+func (in *existing) strayTrouble(now, before statuses, spared []string) string {
+	var lost, silent, restarted []string
 	for _, node := range spared {
-		if now.lost(node, spared) {
+		switch {
+		case now.restarted(node, before):
+			restarted = append(restarted, node)
+		case now.lost(node, spared):
 			lost = append(lost, node)
-		} else if now[node] == nil {
+		case now[node] == nil:
 			silent = append(silent, node)
 		}
 	}
 	switch {
 	case len(spared) > 0 && len(now) == 0:
 		return "no node responds: this machine was cut off, or every node was hit; check where the command runs"
+	case len(restarted) > 0:
+		return strings.Join(restarted, ", ") + " also restarted; check which hosts the command hits"
 	case len(lost) > 0:
 		return fmt.Sprintf("%s also lost contact with other nodes; check which hosts the command hits", strings.Join(lost, ", "))
 	case len(silent) > 0:

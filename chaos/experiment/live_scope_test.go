@@ -8,8 +8,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/testkit/loopback"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/internal/util/wait"
+	"github.com/edgereel/edgereel/transport/simnet"
 )
 
 const everything = "*"
@@ -52,6 +54,62 @@ func TestLive_HealsAFaultThatReachesTooFar(t *testing.T) {
 					t.Errorf("the fault lasted %.0f s, and the reasons are %q", r.Faults[0].Seconds, r.Reasons)
 				}
 				g.wantTidy("aborted")
+			})
+		})
+	}
+}
+
+// A quick restart is over before the other nodes report it.
+func TestLive_AbortsIfAnotherVoterRestarts(t *testing.T) {
+	for restarted, want := range []struct {
+		verdict Verdict
+		says    string
+	}{{Pass, "slow to reach"}, {Aborted, "selects only eu-west-1, but us-east-1 also restarted"}} {
+		t.Run(string(want.verdict), func(t *testing.T) {
+			if want.verdict == Pass {
+				tier.Long(t)
+			}
+			simulateGameDay(t, func(t *testing.T, g *gameDay) {
+				r, err := g.command(g.ctx, "method: [{fault: delay, with: {by: 100ms}, select: region=eu-west, for: 15s}]", func() {
+					if err := g.voters[restarted].Close(); err != nil {
+						t.Error(err)
+					}
+					if _, err := g.launcher.Try(t, g.configs[restarted]); err != nil {
+						t.Error(err)
+					}
+					g.setLinks(0, simnet.Path{Delay: usualPath.Delay + 50*time.Millisecond})
+				}, g.restoreLinks)
+				g.must(err)
+				g.wantVerdict(r, want.verdict, want.says)
+			})
+		})
+	}
+}
+
+// A faulty node spreads false suspicions of the others.
+func TestLong_LiveBlamesNoSparedVoter(t *testing.T) {
+	tier.Long(t)
+	oneLink := func(from, to int) func(*gameDay) {
+		return func(g *gameDay) {
+			loopback.SetPath(g.t, g.configs[from].Addresses.Public, g.configs[to].Addresses.Public, cutPath)
+		}
+	}
+	for fault, inject := range map[string]func(*gameDay){
+		"loss, with: {percent: 40}": func(g *gameDay) {
+			g.setLinks(1, simnet.Path{Delay: usualPath.Delay, Loss: 0.02})
+			g.setLinks(0, simnet.Path{Delay: usualPath.Delay, Loss: 0.4})
+		},
+		"delay, with: {by: 1500ms}": func(g *gameDay) { g.setLinks(0, simnet.Path{Delay: 810 * time.Millisecond}) },
+		"cut, peer: region=us-east": func(g *gameDay) { oneLink(0, 1)(g); oneLink(1, 0)(g) },
+		"cut":                       func(g *gameDay) { oneLink(1, 0)(g); oneLink(2, 0)(g) },
+	} {
+		t.Run(fault, func(t *testing.T) {
+			simulateGameDay(t, func(t *testing.T, g *gameDay) {
+				r, err := g.command(g.ctx, "method: [{select: region=eu-west, for: 60s, fault: "+fault+"}]", func() { inject(g) }, g.restoreLinks)
+				g.must(err)
+				if r.Verdict == Aborted {
+					t.Errorf("aborted: %q", r.Reasons)
+				}
 			})
 		})
 	}
