@@ -12,16 +12,25 @@ import (
 // partsByOdds holds a tally for each product of bounds among the draw sequences of an action.
 type partsByOdds map[sum]*partTally
 
+// The limits of a breakdown follow from ExactConfig.BreakdownLeaves.
+const (
+	leastBreakdownLeaves = 100_000
+	readBytesPerLeaf     = 256
+	leavesPerRow         = 10
+	leastReadBytes       = 32 // what a step counts without its presentation
+	collectEveryBytes    = 1 << 20
+)
+
 // tallies reports whether the breakdown needs the wins of an action.
 func (x *walker) tallies(a *action) bool {
 	if x.w.reader == nil {
 		return false
 	}
 	x.w.mu.Lock()
-	p := x.w.positions[a.position]
+	p, wanted := x.w.positions[a.position], x.w.hasBreakdown()
 	x.w.mu.Unlock()
-	if len(p.actions) == 1 {
-		return true
+	if !wanted || len(p.actions) == 1 {
+		return wanted
 	}
 	// settle asks again, and reports an error.
 	name, choice, err := x.sim.Advise(gamelogic.Step{Mode: x.w.cfg.Mode, StakeMinor: x.w.cfg.StakeMinor, State: p.state}, p.offered)
@@ -29,30 +38,60 @@ func (x *walker) tallies(a *action) bool {
 }
 
 // tally adds the latest draw sequence, which count has seen.
-func (x *walker) tally(st *gamelogic.Step, parts partsByOdds) {
+func (x *walker) tally(a *action, st *gamelogic.Step) {
 	if x.out.WinMinor == 0 && x.out.Closed {
 		return
 	}
 	odds := sum{x.last.hi, x.last.lo}
-	t := parts[odds]
+	t := x.parts[odds]
 	if t == nil {
 		t = &partTally{}
-		parts[odds] = t
+		x.parts[odds] = t
 	}
 	x.w.reader.step(t, st, &x.out) // it keeps no state for a module
+	if x.readBytes += leastReadBytes + uint64(len(x.out.Presentation)); x.readBytes >= collectEveryBytes {
+		x.collectParts(a)
+	}
 }
 
-// collectParts adds a worker's tallies to those of the action.
-func (w *walk) collectParts(a *action, parts partsByOdds) {
+// collectParts moves a worker's tallies to the action. It ends the worker's tallying if the breakdown is too large.
+func (x *walker) collectParts(a *action) {
+	if x.parts == nil {
+		return
+	}
+	w := x.w
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if a.parts == nil {
-		a.parts = parts
-		return
+		a.parts = partsByOdds{}
 	}
-	for odds, t := range parts {
-		a.parts[odds] = a.parts[odds].plus(t)
+	for odds, t := range x.parts {
+		if earlier := a.parts[odds]; earlier != nil {
+			w.partRows -= earlier.rows()
+			t = earlier.plus(t)
+		}
+		a.parts[odds], w.partRows = t, w.partRows+t.rows()
 	}
+	clear(x.parts)
+	w.readBytes, x.readBytes = w.readBytes+x.readBytes, 0
+	if !w.hasBreakdown() {
+		x.parts = nil
+	}
+}
+
+// rows measures a tally's size. It never falls when something is added.
+func (t *partTally) rows() uint64 {
+	if t.Features.TooMany || t.Symbols.TooMany {
+		return 1 + 2*maxParts
+	}
+	return uint64(1 + len(t.Features.Parts) + len(t.Symbols.Parts))
+}
+
+// hasBreakdown reports whether a breakdown was asked for, and is within its limits of time and memory. Both
+// totals only grow, so the final answer does not depend on the workers. While they run, the caller holds w.mu.
+func (w *walk) hasBreakdown() bool {
+	leaves := max(w.cfg.BreakdownLeaves, leastBreakdownLeaves)
+	return w.reader != nil && w.readBytes/readBytesPerLeaf <= leaves && w.partRows <= leaves/leavesPerRow
 }
 
 // fixedPoint is the number of binary places of a draw sequence's weight. None is rarer than one in 2^128

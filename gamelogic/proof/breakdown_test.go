@@ -2,6 +2,7 @@ package proof_test
 
 import (
 	"context"
+	"encoding/binary"
 	"fmt"
 	"math"
 	"path/filepath"
@@ -101,6 +102,49 @@ func TestBreakdown_ExactFollowsCyclesAndTheDeclaredStrategy(t *testing.T) {
 		}
 		if rtp, _ := res.RTP.Float64(); fmt.Sprint(got) != want || res.Breakdown.Unattributed != rtp {
 			t.Errorf("%+v, want %s", res.Breakdown, want)
+		}
+	}
+}
+
+// listing returns a game of two steps. The second has the given numbers of states and of draws, pays the
+// stake, and lists the given number of symbols.
+func listing(states, draws int32, symbols int) *tiny.Game {
+	const out, stateLength = 16384, 24
+	shown := []byte(`{"wins":[`)
+	for i := range symbols {
+		shown = fmt.Appendf(shown, `{"symbol":%d,"win":1},`, i)
+	}
+	shown = append(shown, `{}]}   `...)
+	length := int32(len(shown) / 4 * 4)
+	last := tiny.Join(tiny.Keep(tiny.Draw(draws)), tiny.Keep(tiny.Close(tiny.I32(1))), tiny.Store(out+20, tiny.I32(length)))
+	for at := int32(0); at < length; at += 4 {
+		last = append(last, tiny.Store(out+32+at, tiny.I32(int32(binary.LittleEndian.Uint32(shown[at:]))))...)
+	}
+	return tiny.New(tiny.If(tiny.Load(stateLength), tiny.Join(last, tiny.I32(32+length)), tiny.Open(tiny.I32(0), tiny.Draw(states), 1<<1)))
+}
+
+// The check limits the draw sequences of a breakdown, but its time and memory depend on what they show.
+func TestBreakdown_ExactGivesUpOnLargePresentations(t *testing.T) {
+	for name, c := range map[string]struct {
+		game *tiny.Game
+		want bool
+	}{
+		"small":               {listing(10, 100, 400), true},
+		"many states":         {listing(1000, 1, 2), true},
+		"too many rows":       {listing(100, 1, 400), false},
+		"too much to be read": {listing(1, 4000, 400), false},
+	} {
+		for _, workers := range []int{1, 4} {
+			cfg := proof.ExactConfig{Mode: "base", StakeMinor: 1, BreakdownLeaves: 100_000, Workers: workers}
+			res, err := proof.Exact(t.Context(), loadTiny(t, c.game), cfg)
+			if err != nil || res.RTP.RatString() != "1" {
+				t.Fatalf("%s: RTP %v, %v", name, res.RTP, err)
+			}
+			if got := res.Breakdown != nil; got != c.want {
+				t.Errorf("%s, %d workers: has a breakdown: %t", name, workers, got)
+			} else if got && (res.Breakdown.RTP != 1 || res.Breakdown.Symbols[0].Hits != 1) {
+				t.Errorf("%s, %d workers: %+v", name, workers, res.Breakdown)
+			}
 		}
 	}
 }

@@ -32,7 +32,8 @@ type ExactConfig struct {
 	// if it needs more terms; 0 means DefaultMaxTerms.
 	MaxTerms uint64
 	// BreakdownLeaves asks for ExactResult.Breakdown if the first estimate has at most this many draw
-	// sequences, or a table at most this many rows.
+	// sequences, or a table at most this many rows. A module gets none if its presentations are far
+	// longer, or list far more different wins, than is usual for that many sequences.
 	BreakdownLeaves uint64
 	// Workers is the number of parallel workers; 0 means GOMAXPROCS.
 	Workers int

@@ -51,7 +51,7 @@ func (w *walk) solve(ctx context.Context, res *ExactResult, costMinor int64) err
 	if most, ok := w.maxWin(nil); ok {
 		res.MaxWinAnyX = per(new(big.Rat).SetInt64(most))
 	}
-	if w.reader != nil {
+	if w.hasBreakdown() {
 		if res.Breakdown, err = w.breakdown(ctx, declared, costMinor); err != nil {
 			return err
 		}

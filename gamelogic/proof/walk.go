@@ -111,6 +111,8 @@ type walk struct {
 	fresh  []*action // actions not enumerated yet
 	leaves sum       // of all actions
 	done   uint64    // draw sequences enumerated so far
+	// The bytes that the breakdown has read, and the rows of its tallies.
+	readBytes, partRows uint64
 
 	telling sync.Mutex // serializes calls of Progress
 	told    uint64

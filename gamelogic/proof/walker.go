@@ -32,6 +32,9 @@ type walker struct {
 	state   []byte
 	offered []string
 	to      int
+
+	parts     partsByOdds // not yet collected; nil unless the breakdown needs the current branch
+	readBytes uint64      // that were read for parts
 }
 
 func (w *walk) newWalker(sim *gamelogic.Simulator) *walker {
@@ -59,9 +62,9 @@ func (x *walker) branch(ctx context.Context, b branch) error {
 	}
 	st := x.step(b.a, x.w.stateOf(b.a))
 	x.last, x.run, x.state, x.offered = outcome{}, 0, x.state[:0], nil
-	var parts partsByOdds
+	x.parts = nil
 	if x.tallies(b.a) {
-		parts = partsByOdds{}
+		x.parts = partsByOdds{}
 	}
 	for n := 1; ; n++ {
 		st.Draws = x.script.Step(x.values)
@@ -72,8 +75,8 @@ func (x *walker) branch(ctx context.Context, b branch) error {
 		if err := x.count(b.a, log); err != nil {
 			return err
 		}
-		if parts != nil {
-			x.tally(&st, parts)
+		if x.parts != nil {
+			x.tally(b.a, &st)
 		}
 		if x.leaves++; x.leaves == reportEvery {
 			if err := x.report(ctx); err != nil {
@@ -88,7 +91,7 @@ func (x *walker) branch(ctx context.Context, b branch) error {
 		if !b.advance(x.values, log) {
 			x.flush()
 			x.w.collect(b.a, x.counts)
-			x.w.collectParts(b.a, parts)
+			x.collectParts(b.a)
 			clear(x.counts)
 			return nil
 		}
