@@ -94,5 +94,8 @@ func TestSelection_ThePartsGiveAShardEverySetting(t *testing.T) {
 		if got := brief.Operators[name]; got.Revision() != profile.Revision() || !reflect.DeepEqual(got.Currencies(), profile.Currencies()) || brief.RequiresTokens != want.RequiresTokens {
 			t.Errorf("the brief form of %s is %+v", name, got)
 		}
+		if got := brief.Operators[name].Seamless(); got != profile.Seamless() {
+			t.Errorf("in its brief form, %s is seamless: %t", name, got)
+		}
 	}
 }

@@ -16,7 +16,8 @@ const perPart = 25
 type selection struct {
 	// Operator selects one profile, and no game.
 	Operator string `json:"operator,omitempty"`
-	// Brief selects no game, and of a managed operator's settings only the revision and the currencies.
+	// Brief selects no game, and of a managed operator's settings only the revision, the currencies
+	// and whether it is seamless.
 	Brief bool `json:"brief,omitempty"`
 	// Part selects one of Parts shares of the operators and games.
 	Part  uint32 `json:"part,omitempty"`
@@ -48,7 +49,7 @@ func (sel selection) of(sh *wallet.Shard) shardsettings.Settings {
 		case sel.Operator != "" && name != sel.Operator, !sel.inPart(name):
 			delete(settings.Operators, name)
 		case sel.Brief && set != nil:
-			profile.Settings = &wallet.OperatorSettings{Revision: set.Revision, ChangedAtMS: set.ChangedAtMS, Currencies: set.Currencies}
+			profile.Settings = &wallet.OperatorSettings{Revision: set.Revision, ChangedAtMS: set.ChangedAtMS, Currencies: set.Currencies, SeamlessCluster: set.SeamlessCluster}
 		}
 	}
 	return settings

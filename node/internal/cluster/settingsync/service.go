@@ -50,7 +50,7 @@ type request struct {
 }
 
 // Read returns each shard's approval policy and operators. It may omit everything of an operator's
-// Settings but the revision and the currencies. After an error, it still returns what the other shards have.
+// Settings but Revision, Currencies and SeamlessCluster. After an error, it still returns what the other shards have.
 func (s Service) Read(ctx context.Context) ([]shardsettings.Settings, error) {
 	return s.read(ctx, s.Shards(), selection{Brief: true})
 }
