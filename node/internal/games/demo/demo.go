@@ -48,9 +48,11 @@ type Config struct {
 	Modules rounds.Modules
 	Now     func() time.Time
 	Rand    io.Reader
-	// DrawAlgorithm and HidesDraws are as in leader.Config.
+	// DrawAlgorithm, HidesDraws and Fetch are as in leader.Config. A node frees a retired version
+	// without regard to the open rounds of demos, so they need Fetch to load it again.
 	DrawAlgorithm func() gamelogic.Algorithm
 	HidesDraws    func(module wallet.Hash) bool
+	Fetch         func(module wallet.Hash)
 }
 
 // Service holds a node's demo wallets.

@@ -1,0 +1,71 @@
+package node_test
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
+	"github.com/edgereel/edgereel/chaos/verify"
+	"github.com/edgereel/edgereel/internal/testkit/loopback"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
+)
+
+// TestLong_UnloadedVersion uses the rounds of a version that every voter has freed after its rollback.
+func TestLong_UnloadedVersion(t *testing.T) {
+	tier.Long(t)
+	t.Parallel()
+	loopback.Simulate(t, func(t *testing.T) {
+		c := launchCluster{newClusterWith(t, serveBrowsers(t))}
+		c.startEdge(t, "edge", serveBrowsers(t))
+		p := c.newPlayer(t, "vera", "eu-west", 10_000)
+		first := c.nodes[0].Registry().State().Releases(releaseGame)[0]
+		wasm, digest := rebuilt(t, releaseGame, "withdrawn")
+		must(t, c.nodes[0].Blobs().Put(digest, int64(len(wasm)), bytes.NewReader(wasm)))
+		c.push(t, first, digest, wasm)
+		c.move(t, 0, "approved")
+		c.moveUntil(t, 0, "live")
+		c.follows(t, nextVersion)
+
+		session := c.openSession(t, p, releaseGame, "k")
+		played := retried(t, c.plays(0, p).Play, &edgereelv1.PlayRequest{Wallet: p.wallet, Session: session, Step: 1, Mode: "base", StakeMinor: 100})
+		if played.GetRoundOpen() {
+			c.finish(t, 0, p, session, &openRound{step: 1, next: played.GetNextActions()})
+		}
+		retried(t, c.plays(0, p).CloseSession, &edgereelv1.CloseSessionRequest{Wallet: p.wallet, Session: session})
+		demo := c.enter(t, c.operator, &edgereelv1.LaunchRequest{Currency: "EUR", Game: releaseGame, Mode: "demo", DemoRegion: "us-east"})
+		spin := &edgereelv1.PlayRequest{Wallet: demo.wallet, Session: c.openSession(t, demo, releaseGame, "k"), Mode: "base", StakeMinor: 10}
+		var bonus *edgereelv1.PlayResponse
+		for !bonus.GetRoundOpen() {
+			spin.Step++
+			bonus = retried(t, c.plays(0, demo).Play, spin)
+		}
+
+		c.move(t, 0, "rolled_back")
+		for i := range c.nodes {
+			poll.Schedule{Limit: 5 * time.Minute, Interval: 5 * time.Second}.NoError(t, "the version is freed", func() error {
+				if slices.ContainsFunc(c.status(t, i).GetModules(), func(m *edgereelv1.ModuleStatus) bool { return m.GetDigest() == digest.String() }) {
+					return fmt.Errorf("node %d lists it", i)
+				}
+				return nil
+			})
+		}
+
+		_, bearer := c.link(t, c.operator, played.GetRound())
+		if round, _ := c.readLinked(t, bearer); round.GetModuleDigest() != digest.String() || !bytes.Equal(round.GetSteps()[0].GetPresentation(), played.GetPresentation()) {
+			t.Errorf("the link shows {%v}", round)
+		}
+		proof := retried(t, edgereelv1connect.NewLobbyServiceClient(c.client(launchEdge, p.token)).ProveRound, &edgereelv1.ProveRoundRequest{Wallet: p.wallet, Round: played.GetRound()})
+		keys := retried(t, c.audit(0).GetCheckpoint, &edgereelv1.GetCheckpointRequest{Shard: played.GetPosition().GetShard()}).GetKeys()
+		_, err := verify.CheckProof([]byte(proof.GetProofJson()), keys)
+		must(t, err)
+		if digests := c.finish(t, 0, demo, spin.GetSession(), &openRound{step: spin.GetStep(), next: bonus.GetNextActions()}); digests[digest.String()] == 0 {
+			t.Errorf("the demo's round was finished on %v", digests)
+		}
+		c.verify(t)
+	})
+}
