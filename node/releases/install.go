@@ -70,6 +70,7 @@ type attempt struct {
 
 type installed struct {
 	digest blobs.Digest
+	asGame bool
 	err    error
 }
 
@@ -182,8 +183,9 @@ func (in *installer) queue(d blobs.Digest, r rank, kind workload) {
 	if in.has(d, r) {
 		return
 	}
-	if r < document {
+	if r < document && !in.unloaded[d] {
 		in.unloaded[d] = true
+		delete(in.retry, d) // players do not wait for the backoff of a retired file
 	}
 	if before, waits := in.queued[d]; waits && before <= r {
 		return
@@ -219,7 +221,7 @@ func (in *installer) start(ctx context.Context) {
 				if delete(in.queued, d); !in.has(d, r) && !time.Now().Before(in.retry[d].at) {
 					in.busy[d] = p
 					running[p]++
-					in.wg.Go(func() { in.done <- installed{d, in.install(ctx, d, r < document)} })
+					in.wg.Go(func() { in.done <- installed{d, r < document, in.install(ctx, d, r < document)} })
 				}
 			}
 			in.queues[r][kind], othersWait = append(waiting, later...), othersWait || len(waiting) > 0
@@ -305,8 +307,10 @@ func (s *Service) inShards() (all []blobs.Digest) {
 func (in *installer) end(d installed) {
 	delete(in.busy, d.digest)
 	in.mu.Lock()
-	if in.failures[d.digest]++; d.err == nil {
+	if d.err == nil {
 		delete(in.failures, d.digest)
+	} else if d.asGame {
+		in.failures[d.digest]++
 	}
 	in.mu.Unlock()
 	if d.err == nil {

@@ -125,7 +125,7 @@ type Service struct {
 	have    map[blobs.Digest]bool
 	trouble map[blobs.Digest]string
 	shards  []Shard
-	// failures counts the failed installs of a blob since its last success.
+	// failures counts the failed attempts to load a game since its last successful install.
 	failures map[blobs.Digest]int
 	// fetching holds a channel for each running download, which is closed when it ends.
 	fetching map[blobs.Digest]chan struct{}
@@ -292,24 +292,36 @@ type Module struct {
 	Verified time.Time
 }
 
-// Status returns the loaded games, those that are yet to be loaded and the failed installs,
-// sorted by digest.
+// maxListedFiles limits the entries of Status for files that no round needs now. A new voter can
+// lack more of them than a response holds.
+const maxListedFiles = 100
+
+// Status returns the loaded games, those that are yet to be loaded, and some of the failed installs
+// and of the retired versions that this node has not stored yet. It is sorted by digest.
 func (s *Service) Status() []Module {
 	state, _ := s.cfg.Registry.Changed()
-	needed := s.needed(state)
-	s.mu.Lock()
-	defer s.mu.Unlock()
 	all := map[blobs.Digest]Module{}
-	for d := range needed {
+	for d := range s.needed(state) {
 		all[d] = Module{Digest: d}
 	}
+	s.mu.Lock()
 	for d, l := range s.loaded {
 		all[d] = Module{Digest: d, Loaded: true, Verified: l.verifiedAt}
 	}
-	for d, text := range s.trouble {
-		m := all[d]
-		m.Digest, m.Trouble = d, text
-		all[d] = m
+	trouble, have := maps.Clone(s.trouble), maps.Clone(s.have)
+	s.mu.Unlock()
+	limit := len(all) + maxListedFiles
+	for d, text := range trouble {
+		if m, listed := all[d]; listed || len(all) < limit {
+			m.Digest, m.Trouble = d, text
+			all[d] = m
+		}
+	}
+	for _, module := range s.cfg.Hold(state).Modules {
+		d := blobs.Digest(module)
+		if _, listed := all[d]; !listed && len(all) < limit && !have[d] && !s.cfg.Blobs.Has(d) {
+			all[d] = Module{Digest: d}
+		}
 	}
 	return slices.SortedFunc(maps.Values(all), func(a, b Module) int { return slices.Compare(a.Digest[:], b.Digest[:]) })
 }

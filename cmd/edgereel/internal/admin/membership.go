@@ -116,12 +116,17 @@ func (c *Client) checkComplete() error {
 	return c.Responded()
 }
 
-// warnOfGaps warns before a node is removed while other nodes lack history.
+// warnOfGaps warns before a node is removed while other nodes lack history, or the games that replay it.
 func (c *Client) warnOfGaps(leaving string) {
 	for _, status := range c.View() {
-		lacks := slices.ContainsFunc(status.GetShards(), func(s *edgereelv1.ShardStatus) bool { return len(s.GetMissing()) > 0 })
-		if lacks && leaving != "" && status.GetNode() != leaving {
+		if leaving == "" || status.GetNode() == leaving {
+			continue
+		}
+		if slices.ContainsFunc(status.GetShards(), func(s *edgereelv1.ShardStatus) bool { return len(s.GetMissing()) > 0 }) {
 			c.Tell("warning: %s lacks journal segments; keep the data directory of %s until `edgereel cluster status` lists none as missing or lost", status.GetNode(), leaving)
+		}
+		if slices.ContainsFunc(status.GetModules(), func(m *edgereelv1.ModuleStatus) bool { return !m.GetLoaded() }) {
+			c.Tell("warning: %s lacks games; keep the data directory of %s until `edgereel cluster status --json` shows every module as loaded", status.GetNode(), leaving)
 		}
 	}
 }

@@ -27,6 +27,7 @@ type slowNode struct {
 
 	statusErr error
 	shardIDs  []uint32
+	modules   []*edgereelv1.ModuleStatus
 }
 
 func (n *slowNode) Status(ctx context.Context, _ *edgereelv1.StatusRequest) (*edgereelv1.StatusResponse, error) {
@@ -38,7 +39,7 @@ func (n *slowNode) Status(ctx context.Context, _ *edgereelv1.StatusRequest) (*ed
 		return nil, ctx.Err()
 	}
 	return &edgereelv1.StatusResponse{
-		Node: "a", ShardIds: n.shardIDs, Registry: &edgereelv1.RegistryStatus{Leader: "b"},
+		Node: "a", ShardIds: n.shardIDs, Modules: n.modules, Registry: &edgereelv1.RegistryStatus{Leader: "b"},
 		Members: []*edgereelv1.Member{{Node: "d", State: "alive"}},
 		Shards:  []*edgereelv1.ShardStatus{{Shard: 1, Leader: "b", Voters: []string{"c"}}, {Shard: 2, Leader: "a"}, {Shard: 3, Leader: "b"}},
 	}, nil
@@ -129,5 +130,20 @@ func TestDecommission_NeedsTheVotersOfEveryShard(t *testing.T) {
 			t.Errorf("got the error %v and the groups %v", err, left)
 		}
 		return nil
+	})
+}
+
+func TestPlanDecommission_WarnsWhileANodeLacksGames(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for _, loaded := range []bool{true, false} {
+			n := &slowNode{modules: []*edgereelv1.ModuleStatus{{Loaded: loaded}}}
+			said := n.says(t, func(c *admin.Client) error {
+				_, err := c.PlanDecommission("c")
+				return err
+			})
+			if warns := strings.Contains(said, "a lacks games; keep the data directory of c"); warns == loaded {
+				t.Errorf("the module is loaded: %t, and the plan says %q", loaded, said)
+			}
+		}
 	})
 }
