@@ -25,7 +25,7 @@ func (n *Node) currentVoters() (voters []config.Peer) {
 // farthestRTT returns the round trip to the farthest connected voter.
 func (n *Node) farthestRTT() (farthest time.Duration) {
 	for _, voter := range n.currentVoters() {
-		rtt, _ := n.mesh.RTT(voter.Node)
+		rtt, _ := n.mesh.CallRTT(voter.Node)
 		farthest = max(farthest, rtt)
 	}
 	return farthest

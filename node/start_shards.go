@@ -65,7 +65,7 @@ func (n *Node) startShards() error {
 	slots = slots.WithSlotsPerShard(n.cfg.SlotsPerShard)
 	n.router = router.New(router.Config{
 		Node: n.cfg.Node, Slots: slots, Mesh: n.trunk, Logger: n.log, Tracer: n.tel.Tracer, Hint: n.roster.GossipedLeader, Voters: n.roster.VotersOf, Votes: n.roster.Votes,
-		Seamless: n.isSeamless, RTT: n.mesh.RTT,
+		Seamless: n.isSeamless, RTT: n.mesh.CallRTT,
 	})
 	if n.archive, err = archive.Open(&n.cfg, n.now); err != nil {
 		return err

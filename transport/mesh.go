@@ -80,6 +80,18 @@ func (m *Mesh) RTT(node string) (rtt time.Duration, ok bool) {
 	return rtt, ok
 }
 
+// CallRTT returns the round-trip time that calls to a node take. RTT can be too low after a route
+// has become longer, because a connection that sends nothing measures nothing.
+func (m *Mesh) CallRTT(node string) (rtt time.Duration, ok bool) {
+	rtt, ok = m.RTT(node)
+	for _, alpn := range []string{ALPNRPC, ALPNTrunk} {
+		if conn := m.cache.live(connKey{peer: node, alpn: alpn}); conn != nil && conn.hasRTT() {
+			rtt = max(rtt, conn.RTT())
+		}
+	}
+	return rtt, ok
+}
+
 // Close ends the connections this mesh dialed and every open Raft layer.
 func (m *Mesh) Close() error {
 	m.mu.Lock()
