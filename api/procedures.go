@@ -154,8 +154,8 @@ var procedures = []Procedure{
 	{edgereelv1connect.LaunchServiceLaunchProcedure, launches, Reads, 0, 0},
 	{edgereelv1connect.LaunchServiceRedeemProcedure, launching, Keyed, 0, 0},
 	{edgereelv1connect.LaunchServiceRenewProcedure, players, Reads, 0, 0},
-	{edgereelv1connect.LaunchServiceLinkRoundProcedure, readPlayers, Reads, 0, NeedsReplica | Costly},
-	{edgereelv1connect.LaunchServiceGetLinkedRoundProcedure, linked, Reads, 0, NeedsReplica | Costly},
+	{edgereelv1connect.RoundLinkServiceLinkRoundProcedure, readPlayers, Reads, 0, NeedsReplica | Costly},
+	{edgereelv1connect.RoundLinkServiceGetLinkedRoundProcedure, linked, Reads, 0, NeedsReplica | Costly},
 
 	{edgereelv1connect.OperatorServiceOpenWalletProcedure, or(payments, launches), Changes, 0, NotLogged},
 	{edgereelv1connect.OperatorServiceGetWalletProcedure, readPlayers, Reads, 16, Forwarded},

@@ -73,8 +73,10 @@ func (ts *typeScript) add(m protoreflect.MessageDescriptor) string {
 func TestReference_TypeScript(t *testing.T) {
 	ts := &typeScript{t: t, seen: map[protoreflect.Name]bool{}}
 	var types, procedures string
-	for _, file := range []protoreflect.FileDescriptor{edgereelv1.File_edgereel_v1_player_proto, edgereelv1.File_edgereel_v1_lobby_proto, edgereelv1.File_edgereel_v1_launch_proto} {
-		service := file.Services().Get(0)
+	launches := edgereelv1.File_edgereel_v1_launch_proto.Services()
+	for _, service := range []protoreflect.ServiceDescriptor{
+		edgereelv1.File_edgereel_v1_player_proto.Services().Get(0), edgereelv1.File_edgereel_v1_lobby_proto.Services().Get(0), launches.Get(0), launches.Get(1),
+	} {
 		for i := range service.Methods().Len() {
 			m := service.Methods().Get(i)
 			if m.Name() == "Launch" || m.Name() == "LinkRound" { // only an operator's server calls them

@@ -63,6 +63,7 @@ type node struct {
 	Node
 	edgereelv1connect.PlayerServiceClient
 	edgereelv1connect.LaunchServiceClient
+	edgereelv1connect.RoundLinkServiceClient
 	edgereelv1connect.OperatorServiceClient
 	edgereelv1connect.ProtectionServiceClient
 	edgereelv1connect.BrandServiceClient
@@ -147,6 +148,7 @@ func New(ctx context.Context, cfg Config) (*Client, error) {
 			Node: at, index: i, lane: carried.lane, lobby: edgereelv1connect.NewLobbyServiceClient(caller),
 			PlayerServiceClient:     edgereelv1connect.NewPlayerServiceClient(caller),
 			LaunchServiceClient:     edgereelv1connect.NewLaunchServiceClient(caller),
+			RoundLinkServiceClient:  edgereelv1connect.NewRoundLinkServiceClient(caller),
 			OperatorServiceClient:   edgereelv1connect.NewOperatorServiceClient(caller),
 			ProtectionServiceClient: edgereelv1connect.NewProtectionServiceClient(caller),
 			BrandServiceClient:      edgereelv1connect.NewBrandServiceClient(caller),

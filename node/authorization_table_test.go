@@ -27,8 +27,8 @@ var permissions = map[string]struct{ allowed, request string }{
 	"LaunchService/Redeem": {"launch-code", ``},
 	"LaunchService/Renew":  {"player other-player", ``},
 
-	"LaunchService/LinkRound":      {owningOperator, `"round":"$wallet-9"`},
-	"LaunchService/GetLinkedRound": {"round-link", ``},
+	"RoundLinkService/LinkRound":      {owningOperator, `"round":"$wallet-9"`},
+	"RoundLinkService/GetLinkedRound": {"round-link", ``},
 
 	"OperatorService/OpenWallet":        {anyOperator, `"player":"new","currency":"EUR","home_region":"eu-west"`},
 	"OperatorService/GetWallet":         {owningOperator, `"wallet":"$wallet"`},

@@ -386,7 +386,7 @@ func TestJackpot_HugePrizeInARoundOfSeveralSteps(t *testing.T) {
 			}
 			link, err := c.issuer(c.T, cluster1, 0).RoundLinkBy(token.Claims{Operator: "acme"}, token.RoundLink{Round: res.GetRound()}, time.Minute)
 			must(c.T, err)
-			linked := retried(c.T, edgereelv1connect.NewLaunchServiceClient(c.publicClient(c.via, link)).GetLinkedRound, &edgereelv1.GetLinkedRoundRequest{})
+			linked := retried(c.T, edgereelv1connect.NewRoundLinkServiceClient(c.publicClient(c.via, link)).GetLinkedRound, &edgereelv1.GetLinkedRoundRequest{})
 			if expectSteps(c.T, linked, played...); linked.GetEnding().GetPaidMinor() != wantMinor+costMinor || (linked.GetEnding().GetResolution() == "refund") != refund {
 				c.Errorf("the round's link ends with {%v}", linked.GetEnding())
 			}

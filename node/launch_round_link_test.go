@@ -16,7 +16,7 @@ import (
 // link returns the page and the token of a round's link.
 func (c launchCluster) link(t *testing.T, operator, round string) (page, bearer string) {
 	t.Helper()
-	url := retried(t, c.launches(launchEdge, operator).LinkRound, &edgereelv1.LinkRoundRequest{Round: round, Language: "id"}).GetUrl()
+	url := retried(t, c.roundLinks(launchEdge, operator).LinkRound, &edgereelv1.LinkRoundRequest{Round: round, Language: "id"}).GetUrl()
 	page, bearer, _ = strings.Cut(url, "#round=")
 	return page, bearer
 }
@@ -25,7 +25,7 @@ func (c launchCluster) link(t *testing.T, operator, round string) (page, bearer 
 func (c launchCluster) readLinked(t *testing.T, bearer string) (round *edgereelv1.GetLinkedRoundResponse, pages int) {
 	t.Helper()
 	for ; pages == 0 || round.GetNextCursor() != ""; pages++ {
-		page := retried(t, c.launches(launchEdge, bearer).GetLinkedRound, &edgereelv1.GetLinkedRoundRequest{Cursor: round.GetNextCursor()})
+		page := retried(t, c.roundLinks(launchEdge, bearer).GetLinkedRound, &edgereelv1.GetLinkedRoundRequest{Cursor: round.GetNextCursor()})
 		page.Steps, round = append(round.GetSteps(), page.GetSteps()...), page
 	}
 	return round, pages
@@ -54,29 +54,29 @@ func (c launchCluster) testRoundLinks(t *testing.T) {
 		t.Errorf("the round ends with {%v}, in the language %q", round.GetEnding(), round.GetLanguage())
 	}
 	for cursor := range 12 { // no cursor leads to the rounds before or after it
-		other := returns(t, "", c.launches(0, bearer).GetLinkedRound, &edgereelv1.GetLinkedRoundRequest{Cursor: fmt.Sprint(cursor)})
+		other := returns(t, "", c.roundLinks(0, bearer).GetLinkedRound, &edgereelv1.GetLinkedRoundRequest{Cursor: fmt.Sprint(cursor)})
 		if len(other.GetSteps()) > 0 {
 			expectSteps(t, other, disputed)
 		}
 	}
 	read := &edgereelv1.GetLinkedRoundRequest{}
-	returns(t, "invalid", c.launches(0, bearer).GetLinkedRound, &edgereelv1.GetLinkedRoundRequest{Cursor: "first"})
+	returns(t, "invalid", c.roundLinks(0, bearer).GetLinkedRound, &edgereelv1.GetLinkedRoundRequest{Cursor: "first"})
 	for id, code := range map[string]string{p.wallet + "-99": "unknown_round", p.wallet: "invalid", strings.Repeat("5f", 16) + "-win": "invalid", "": "invalid"} {
-		returns(t, code, c.launches(0, desk).LinkRound, &edgereelv1.LinkRoundRequest{Round: id})
+		returns(t, code, c.roundLinks(0, desk).LinkRound, &edgereelv1.LinkRoundRequest{Round: id})
 	}
 	foreign, err := c.issuer(t, cluster1, 0).RoundLinkBy(token.Claims{Operator: "rival"}, token.RoundLink{Round: disputed.GetRound()}, time.Minute)
 	must(t, err)
-	returns(t, "wrong_operator", c.launches(0, foreign).GetLinkedRound, read)
+	returns(t, "wrong_operator", c.roundLinks(0, foreign).GetLinkedRound, read)
 
 	for ahead, code := range map[time.Duration]string{0: "", 15 * time.Minute: "token_expired"} {
 		claims, err := token.Peek(bearer)
 		must(t, err)
 		older, err := c.issuer(t, cluster1, -ahead).RoundLinkBy(claims, *claims.RoundLink, time.Until(claims.Expires))
 		must(t, err)
-		returns(t, code, c.launches(0, older).GetLinkedRound, read)
+		returns(t, code, c.roundLinks(0, older).GetLinkedRound, read)
 	}
 	returns(t, "", edgereelv1connect.NewTrustServiceClient(admin).Revoke, &edgereelv1.RevokeRequest{Holder: "acme/desk"})
-	returns(t, "token_revoked", c.launches(0, bearer).GetLinkedRound, read)
+	returns(t, "token_revoked", c.roundLinks(0, bearer).GetLinkedRound, read)
 }
 
 // testLinkedSteps follows an open round, whose steps are more than a page apart.
@@ -116,4 +116,8 @@ func expectSteps(t *testing.T, round *edgereelv1.GetLinkedRoundResponse, played 
 			t.Errorf("the link shows {%v} for {%v}", step, want)
 		}
 	}
+}
+
+func (c launchCluster) roundLinks(node int, bearer string) edgereelv1connect.RoundLinkServiceClient {
+	return edgereelv1connect.NewRoundLinkServiceClient(c.client(node, bearer))
 }

@@ -212,6 +212,7 @@ func (g *Gateway) serve() *connect.Server {
 	edgereelv1connect.RegisterAuditServiceHandler(server, g.cfg.Audit)
 	edgereelv1connect.RegisterClusterServiceHandler(server, g.cfg.Cluster)
 	edgereelv1connect.RegisterLaunchServiceHandler(server, launches{g})
+	edgereelv1connect.RegisterRoundLinkServiceHandler(server, launches{g})
 	edgereelv1connect.RegisterLobbyServiceHandler(server, &lobby{g})
 	edgereelv1connect.RegisterTrafficServiceHandler(server, trafficBlocks{g})
 	edgereelv1connect.RegisterProfilingServiceHandler(server, profiling.Service{})

@@ -31,7 +31,7 @@ const (
 	maxTokenBytes = 4 << 10
 )
 
-// launches implements LaunchService.
+// launches implements LaunchService and RoundLinkService.
 type launches struct{ *Gateway }
 
 func (l launches) Launch(ctx context.Context, req *edgereelv1.LaunchRequest) (*edgereelv1.LaunchResponse, error) {

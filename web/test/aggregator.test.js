@@ -8,7 +8,7 @@ const { EDGEREEL_CASINO, EDGEREEL_NOVA_TOKEN, EDGEREEL_DESK_TOKEN } = process.en
 const asNova = (procedure, request) => operate(procedure, request, EDGEREEL_NOVA_TOKEN);
 const setBrand = (change) => operate("BrandService/SetBrand", { operator: "nova", reason: "a test", ...change });
 const linkTo = async (round, language) =>
-  (await operate("LaunchService/LinkRound", { round, language }, EDGEREEL_DESK_TOKEN)).url;
+  (await operate("RoundLinkService/LinkRound", { round, language }, EDGEREEL_DESK_TOKEN)).url;
 const started = async (frame) => (await frame.waitForFunction("self.started")).jsonValue();
 const casino = async (player, deposit = 0) =>
   (await fetch(`${EDGEREEL_CASINO}/control?${new URLSearchParams({ player, deposit, currency: "USDT" })}`)).json();

@@ -1120,11 +1120,12 @@ const file_edgereel_v1_launch_proto_rawDesc = "" +
 	"paid_minor\x18\x02 \x01(\x03R\tpaidMinor\x12\x1e\n" +
 	"\n" +
 	"resolution\x18\x03 \x01(\tR\n" +
-	"resolution2\xfc\x02\n" +
+	"resolution2\xd5\x01\n" +
 	"\rLaunchService\x12A\n" +
 	"\x06Launch\x12\x1a.edgereel.v1.LaunchRequest\x1a\x1b.edgereel.v1.LaunchResponse\x12A\n" +
 	"\x06Redeem\x12\x1a.edgereel.v1.RedeemRequest\x1a\x1b.edgereel.v1.RedeemResponse\x12>\n" +
-	"\x05Renew\x12\x19.edgereel.v1.RenewRequest\x1a\x1a.edgereel.v1.RenewResponse\x12J\n" +
+	"\x05Renew\x12\x19.edgereel.v1.RenewRequest\x1a\x1a.edgereel.v1.RenewResponse2\xb9\x01\n" +
+	"\x10RoundLinkService\x12J\n" +
 	"\tLinkRound\x12\x1d.edgereel.v1.LinkRoundRequest\x1a\x1e.edgereel.v1.LinkRoundResponse\x12Y\n" +
 	"\x0eGetLinkedRound\x12\".edgereel.v1.GetLinkedRoundRequest\x1a#.edgereel.v1.GetLinkedRoundResponseB9Z7github.com/edgereel/edgereel/api/edgereel/v1;edgereelv1b\x06proto3"
 
@@ -1166,13 +1167,13 @@ var file_edgereel_v1_launch_proto_depIdxs = []int32{
 	0,  // 5: edgereel.v1.LaunchService.Launch:input_type -> edgereel.v1.LaunchRequest
 	2,  // 6: edgereel.v1.LaunchService.Redeem:input_type -> edgereel.v1.RedeemRequest
 	4,  // 7: edgereel.v1.LaunchService.Renew:input_type -> edgereel.v1.RenewRequest
-	7,  // 8: edgereel.v1.LaunchService.LinkRound:input_type -> edgereel.v1.LinkRoundRequest
-	9,  // 9: edgereel.v1.LaunchService.GetLinkedRound:input_type -> edgereel.v1.GetLinkedRoundRequest
+	7,  // 8: edgereel.v1.RoundLinkService.LinkRound:input_type -> edgereel.v1.LinkRoundRequest
+	9,  // 9: edgereel.v1.RoundLinkService.GetLinkedRound:input_type -> edgereel.v1.GetLinkedRoundRequest
 	1,  // 10: edgereel.v1.LaunchService.Launch:output_type -> edgereel.v1.LaunchResponse
 	3,  // 11: edgereel.v1.LaunchService.Redeem:output_type -> edgereel.v1.RedeemResponse
 	5,  // 12: edgereel.v1.LaunchService.Renew:output_type -> edgereel.v1.RenewResponse
-	8,  // 13: edgereel.v1.LaunchService.LinkRound:output_type -> edgereel.v1.LinkRoundResponse
-	10, // 14: edgereel.v1.LaunchService.GetLinkedRound:output_type -> edgereel.v1.GetLinkedRoundResponse
+	8,  // 13: edgereel.v1.RoundLinkService.LinkRound:output_type -> edgereel.v1.LinkRoundResponse
+	10, // 14: edgereel.v1.RoundLinkService.GetLinkedRound:output_type -> edgereel.v1.GetLinkedRoundResponse
 	10, // [10:15] is the sub-list for method output_type
 	5,  // [5:10] is the sub-list for method input_type
 	5,  // [5:5] is the sub-list for extension type_name
@@ -1194,7 +1195,7 @@ func file_edgereel_v1_launch_proto_init() {
 			NumEnums:      0,
 			NumMessages:   13,
 			NumExtensions: 0,
-			NumServices:   1,
+			NumServices:   2,
 		},
 		GoTypes:           file_edgereel_v1_launch_proto_goTypes,
 		DependencyIndexes: file_edgereel_v1_launch_proto_depIdxs,

@@ -247,8 +247,8 @@ export const rolesWith = {"access-policy":["operator","access-policy"],"auditor"
 export interface Procedures {
   "PlayerService/ListGames": [ListGamesRequest, ListGamesResponse];
   "LaunchService/Launch": [LaunchRequest, LaunchResponse];
-  "LaunchService/LinkRound": [LinkRoundRequest, LinkRoundResponse];
-  "LaunchService/GetLinkedRound": [GetLinkedRoundRequest, GetLinkedRoundResponse];
+  "RoundLinkService/LinkRound": [LinkRoundRequest, LinkRoundResponse];
+  "RoundLinkService/GetLinkedRound": [GetLinkedRoundRequest, GetLinkedRoundResponse];
   "OperatorService/GetWallet": [OperatorGetWalletRequest, OperatorGetWalletResponse];
   "OperatorService/IssuePlayerToken": [IssuePlayerTokenRequest, IssuePlayerTokenResponse];
   "OperatorService/LookUpTransaction": [LookUpTransactionRequest, LookUpTransactionResponse];

@@ -14,6 +14,8 @@ import (
 const (
 	// LaunchServiceName is the fully-qualified name of the LaunchService service.
 	LaunchServiceName = "edgereel.v1.LaunchService"
+	// RoundLinkServiceName is the fully-qualified name of the RoundLinkService service.
+	RoundLinkServiceName = "edgereel.v1.RoundLinkService"
 )
 
 // These constants are the procedure names of the RPCs defined in this package. They're exposed at
@@ -30,11 +32,11 @@ const (
 	LaunchServiceRedeemProcedure = "/edgereel.v1.LaunchService/Redeem"
 	// LaunchServiceRenewProcedure is the procedure name of the LaunchService's Renew RPC.
 	LaunchServiceRenewProcedure = "/edgereel.v1.LaunchService/Renew"
-	// LaunchServiceLinkRoundProcedure is the procedure name of the LaunchService's LinkRound RPC.
-	LaunchServiceLinkRoundProcedure = "/edgereel.v1.LaunchService/LinkRound"
-	// LaunchServiceGetLinkedRoundProcedure is the procedure name of the LaunchService's GetLinkedRound
-	// RPC.
-	LaunchServiceGetLinkedRoundProcedure = "/edgereel.v1.LaunchService/GetLinkedRound"
+	// RoundLinkServiceLinkRoundProcedure is the procedure name of the RoundLinkService's LinkRound RPC.
+	RoundLinkServiceLinkRoundProcedure = "/edgereel.v1.RoundLinkService/LinkRound"
+	// RoundLinkServiceGetLinkedRoundProcedure is the procedure name of the RoundLinkService's
+	// GetLinkedRound RPC.
+	RoundLinkServiceGetLinkedRoundProcedure = "/edgereel.v1.RoundLinkService/GetLinkedRound"
 )
 
 var (
@@ -59,20 +61,6 @@ var (
 			Procedure:  LaunchServiceRenewProcedure,
 		}
 	})
-	launchServiceLinkRoundSpec = sync.OnceValue(func() connect.Spec {
-		return connect.Spec{
-			StreamType: connect.StreamTypeUnary,
-			Schema:     v1.File_edgereel_v1_launch_proto.Services().ByName("LaunchService").Methods().ByName("LinkRound"),
-			Procedure:  LaunchServiceLinkRoundProcedure,
-		}
-	})
-	launchServiceGetLinkedRoundSpec = sync.OnceValue(func() connect.Spec {
-		return connect.Spec{
-			StreamType: connect.StreamTypeUnary,
-			Schema:     v1.File_edgereel_v1_launch_proto.Services().ByName("LaunchService").Methods().ByName("GetLinkedRound"),
-			Procedure:  LaunchServiceGetLinkedRoundProcedure,
-		}
-	})
 )
 
 // LaunchServiceClient is a client for the edgereel.v1.LaunchService service.
@@ -84,11 +72,6 @@ type LaunchServiceClient interface {
 	Redeem(context.Context, *v1.RedeemRequest) (*v1.RedeemResponse, error)
 	// Renew replaces a token from Redeem or Renew before it expires.
 	Renew(context.Context, *v1.RenewRequest) (*v1.RenewResponse, error)
-	// LinkRound returns the URL of a page that shows one round for 15 minutes.
-	LinkRound(context.Context, *v1.LinkRoundRequest) (*v1.LinkRoundResponse, error)
-	// GetLinkedRound returns the round of such a URL. Send the URL's token as the bearer token. It
-	// is valid for no other call.
-	GetLinkedRound(context.Context, *v1.GetLinkedRoundRequest) (*v1.GetLinkedRoundResponse, error)
 }
 
 // NewLaunchServiceClient constructs a client for the edgereel.v1.LaunchService service. Multiple
@@ -106,11 +89,6 @@ type LaunchServiceHandler interface {
 	Redeem(context.Context, *v1.RedeemRequest) (*v1.RedeemResponse, error)
 	// Renew replaces a token from Redeem or Renew before it expires.
 	Renew(context.Context, *v1.RenewRequest) (*v1.RenewResponse, error)
-	// LinkRound returns the URL of a page that shows one round for 15 minutes.
-	LinkRound(context.Context, *v1.LinkRoundRequest) (*v1.LinkRoundResponse, error)
-	// GetLinkedRound returns the round of such a URL. Send the URL's token as the bearer token. It
-	// is valid for no other call.
-	GetLinkedRound(context.Context, *v1.GetLinkedRoundRequest) (*v1.GetLinkedRoundResponse, error)
 }
 
 // RegisterLaunchServiceHandler registers svc as the edgereel.v1.LaunchService implementation on
@@ -121,8 +99,6 @@ func RegisterLaunchServiceHandler(server *connect.Server, svc LaunchServiceHandl
 		connect.Method{Spec: launchServiceLaunchSpec(), Handler: adapter.launch},
 		connect.Method{Spec: launchServiceRedeemSpec(), Handler: adapter.redeem},
 		connect.Method{Spec: launchServiceRenewSpec(), Handler: adapter.renew},
-		connect.Method{Spec: launchServiceLinkRoundSpec(), Handler: adapter.linkRound},
-		connect.Method{Spec: launchServiceGetLinkedRoundSpec(), Handler: adapter.getLinkedRound},
 	)
 }
 
@@ -139,14 +115,6 @@ func (UnimplementedLaunchServiceHandler) Redeem(context.Context, *v1.RedeemReque
 
 func (UnimplementedLaunchServiceHandler) Renew(context.Context, *v1.RenewRequest) (*v1.RenewResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, "edgereel.v1.LaunchService.Renew is not implemented")
-}
-
-func (UnimplementedLaunchServiceHandler) LinkRound(context.Context, *v1.LinkRoundRequest) (*v1.LinkRoundResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, "edgereel.v1.LaunchService.LinkRound is not implemented")
-}
-
-func (UnimplementedLaunchServiceHandler) GetLinkedRound(context.Context, *v1.GetLinkedRoundRequest) (*v1.GetLinkedRoundResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, "edgereel.v1.LaunchService.GetLinkedRound is not implemented")
 }
 
 type launchServiceClient struct {
@@ -172,22 +140,6 @@ func (c *launchServiceClient) Redeem(ctx context.Context, req *v1.RedeemRequest)
 func (c *launchServiceClient) Renew(ctx context.Context, req *v1.RenewRequest) (*v1.RenewResponse, error) {
 	var res v1.RenewResponse
 	if err := c.client.CallUnary(ctx, launchServiceRenewSpec(), req, &res); err != nil {
-		return nil, err
-	}
-	return &res, nil
-}
-
-func (c *launchServiceClient) LinkRound(ctx context.Context, req *v1.LinkRoundRequest) (*v1.LinkRoundResponse, error) {
-	var res v1.LinkRoundResponse
-	if err := c.client.CallUnary(ctx, launchServiceLinkRoundSpec(), req, &res); err != nil {
-		return nil, err
-	}
-	return &res, nil
-}
-
-func (c *launchServiceClient) GetLinkedRound(ctx context.Context, req *v1.GetLinkedRoundRequest) (*v1.GetLinkedRoundResponse, error) {
-	var res v1.GetLinkedRoundResponse
-	if err := c.client.CallUnary(ctx, launchServiceGetLinkedRoundSpec(), req, &res); err != nil {
 		return nil, err
 	}
 	return &res, nil
@@ -231,7 +183,91 @@ func (h launchServiceHandler) renew(ctx context.Context, _ connect.Spec, stream 
 	return stream.Send(res)
 }
 
-func (h launchServiceHandler) linkRound(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+var (
+	roundLinkServiceLinkRoundSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_edgereel_v1_launch_proto.Services().ByName("RoundLinkService").Methods().ByName("LinkRound"),
+			Procedure:  RoundLinkServiceLinkRoundProcedure,
+		}
+	})
+	roundLinkServiceGetLinkedRoundSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_edgereel_v1_launch_proto.Services().ByName("RoundLinkService").Methods().ByName("GetLinkedRound"),
+			Procedure:  RoundLinkServiceGetLinkedRoundProcedure,
+		}
+	})
+)
+
+// RoundLinkServiceClient is a client for the edgereel.v1.RoundLinkService service.
+type RoundLinkServiceClient interface {
+	// LinkRound returns the URL of a page that shows one round for 15 minutes.
+	LinkRound(context.Context, *v1.LinkRoundRequest) (*v1.LinkRoundResponse, error)
+	// GetLinkedRound returns the round of such a URL. Send the URL's token as the bearer token. It
+	// is valid for no other call.
+	GetLinkedRound(context.Context, *v1.GetLinkedRoundRequest) (*v1.GetLinkedRoundResponse, error)
+}
+
+// NewRoundLinkServiceClient constructs a client for the edgereel.v1.RoundLinkService service.
+// Multiple service clients may share a single connect.Client.
+func NewRoundLinkServiceClient(client *connect.Client) RoundLinkServiceClient {
+	return &roundLinkServiceClient{client: client}
+}
+
+// RoundLinkServiceHandler is an implementation of the edgereel.v1.RoundLinkService service.
+type RoundLinkServiceHandler interface {
+	// LinkRound returns the URL of a page that shows one round for 15 minutes.
+	LinkRound(context.Context, *v1.LinkRoundRequest) (*v1.LinkRoundResponse, error)
+	// GetLinkedRound returns the round of such a URL. Send the URL's token as the bearer token. It
+	// is valid for no other call.
+	GetLinkedRound(context.Context, *v1.GetLinkedRoundRequest) (*v1.GetLinkedRoundResponse, error)
+}
+
+// RegisterRoundLinkServiceHandler registers svc as the edgereel.v1.RoundLinkService implementation
+// on server.
+func RegisterRoundLinkServiceHandler(server *connect.Server, svc RoundLinkServiceHandler) {
+	adapter := roundLinkServiceHandler{svc: svc}
+	server.Register(
+		connect.Method{Spec: roundLinkServiceLinkRoundSpec(), Handler: adapter.linkRound},
+		connect.Method{Spec: roundLinkServiceGetLinkedRoundSpec(), Handler: adapter.getLinkedRound},
+	)
+}
+
+// UnimplementedRoundLinkServiceHandler returns CodeUnimplemented from all methods.
+type UnimplementedRoundLinkServiceHandler struct{}
+
+func (UnimplementedRoundLinkServiceHandler) LinkRound(context.Context, *v1.LinkRoundRequest) (*v1.LinkRoundResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "edgereel.v1.RoundLinkService.LinkRound is not implemented")
+}
+
+func (UnimplementedRoundLinkServiceHandler) GetLinkedRound(context.Context, *v1.GetLinkedRoundRequest) (*v1.GetLinkedRoundResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "edgereel.v1.RoundLinkService.GetLinkedRound is not implemented")
+}
+
+type roundLinkServiceClient struct {
+	client *connect.Client
+}
+
+func (c *roundLinkServiceClient) LinkRound(ctx context.Context, req *v1.LinkRoundRequest) (*v1.LinkRoundResponse, error) {
+	var res v1.LinkRoundResponse
+	if err := c.client.CallUnary(ctx, roundLinkServiceLinkRoundSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *roundLinkServiceClient) GetLinkedRound(ctx context.Context, req *v1.GetLinkedRoundRequest) (*v1.GetLinkedRoundResponse, error) {
+	var res v1.GetLinkedRoundResponse
+	if err := c.client.CallUnary(ctx, roundLinkServiceGetLinkedRoundSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+type roundLinkServiceHandler struct{ svc RoundLinkServiceHandler }
+
+func (h roundLinkServiceHandler) linkRound(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
 	var req v1.LinkRoundRequest
 	if err := stream.Receive(&req); err != nil {
 		return err
@@ -243,7 +279,7 @@ func (h launchServiceHandler) linkRound(ctx context.Context, _ connect.Spec, str
 	return stream.Send(res)
 }
 
-func (h launchServiceHandler) getLinkedRound(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+func (h roundLinkServiceHandler) getLinkedRound(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
 	var req v1.GetLinkedRoundRequest
 	if err := stream.Receive(&req); err != nil {
 		return err

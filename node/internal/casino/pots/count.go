@@ -17,8 +17,13 @@ import (
 // MethodReports is the mesh call that returns the counters and claims of the shards that a node leads.
 const MethodReports = "jackpot-reports"
 
-// ServeReports handles a [MethodReports] call.
-func (s *Service) ServeReports(body []byte) ([]byte, error) {
+// ServeReports handles a [MethodReports] call that asks for no compression.
+//
+// Deprecated: Use [Service.ServeEncodedReports].
+func (s *Service) ServeReports() ([]byte, error) { return encoding{}.encode(s.cfg.Reports()) }
+
+// ServeEncodedReports handles a [MethodReports] call.
+func (s *Service) ServeEncodedReports(body []byte) ([]byte, error) {
 	var req encoding
 	if err := json.Unmarshal(body, &req); err != nil {
 		return nil, fmt.Errorf("read the request for jackpot reports: %w", err)

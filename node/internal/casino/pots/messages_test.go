@@ -34,7 +34,7 @@ func TestServeReports_CompressesOnlyForCallersThatAsk(t *testing.T) {
 	want := reportsOf(2, 10)
 	s := New(Config{Reports: func() []wallet.JackpotReport { return want }})
 	for request, isPlain := range map[string]bool{"null": true, `{"accepts_zstd":true}`: false} {
-		body, err := s.ServeReports([]byte(request))
+		body, err := s.ServeEncodedReports([]byte(request))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -477,7 +477,7 @@ export const procedures = {
   GetJackpots: { service: "LobbyService", frame: 0, response: "GetJackpotsResponse", reads: true },
   Redeem: { service: "LaunchService", frame: 0, response: "RedeemResponse", reads: false },
   Renew: { service: "LaunchService", frame: 0, response: "RenewResponse", reads: true },
-  GetLinkedRound: { service: "LaunchService", frame: 0, response: "GetLinkedRoundResponse", reads: true },
+  GetLinkedRound: { service: "RoundLinkService", frame: 0, response: "GetLinkedRoundResponse", reads: true },
 } as const;
 
 export const fields: Record<string, Record<string, string>> = {
