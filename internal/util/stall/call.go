@@ -68,7 +68,7 @@ func Call[T any](ctx context.Context, place string, call func() (T, error)) (non
 	}
 	addAbandoned(place, 1)
 	go func() {
-		_ = <-done // its caller has left
+		<-done //nolint:errcheck // its caller has left
 		addAbandoned(place, -1)
 	}()
 	return none, fmt.Errorf("%s %w: %w", place, ErrHangs, ctx.Err())
