@@ -88,7 +88,11 @@ func declare(t *testing.T, store objectstore.Store, cluster string, role lineage
 }
 
 // advance moves the virtual clock of the bubble.
-func advance(d time.Duration) { <-time.After(d) }
+// advance also waits for the goroutines that wake at the same instant.
+func advance(d time.Duration) {
+	<-time.After(d)
+	synctest.Wait()
+}
 
 // window is the time within which GUARANTEES promises that a running cluster stops.
 const window = 25 * time.Second

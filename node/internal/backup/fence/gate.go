@@ -92,7 +92,7 @@ func (f *Fence) await(ctx context.Context, done func(State) bool) {
 // uploadErr returns the reason why this node must not change the backup, or nil.
 func (f *Fence) uploadErr(s State) error {
 	switch replaced := f.replacedArea(s); {
-	case replaced != nil && time.Now().After(s.uploadUntil):
+	case replaced != nil && !time.Now().Before(s.uploadUntil):
 		return replaced
 	case f.stopsNode(s):
 		return fmt.Errorf("%s: %s", s.Behind, f.behindText(s))
