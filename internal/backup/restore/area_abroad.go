@@ -84,7 +84,6 @@ func (r *run) carryAbroad(ctx context.Context, claims map[uint32][]claim) (uncla
 	}
 	r.area.unclaimed = found
 	slices.Sort(r.result.LostLimits)
-	r.result.LostLimits = slices.Compact(r.result.LostLimits)
 	return unclaimed, nil
 }
 
@@ -113,8 +112,7 @@ func (r *run) foreignOperators(s *shard) map[string]bool {
 	return foreign
 }
 
-// shareLimits repeats what a healthy wallet has told its restored siblings (PROTOCOL 41). It also
-// notes a sibling whose loss limit is lost, because wallets do not tell each other the amounts.
+// shareLimits gives a healthy wallet's restored siblings what it knows of the player's limits (PROTOCOL 41).
 func (r *run) shareLimits(from *shard, id wallet.ID, owners []*shard) error {
 	own, siblings := from.newest.SharedLimits(id)
 	own.StartedMS, own.PlayedMS = 0, 0 // the first session asks for these
@@ -123,12 +121,29 @@ func (r *run) shareLimits(from *shard, id wallet.ID, owners []*shard) error {
 		if _, exists := s.newest.WalletBlock(sibling.Wallet); !r.restores(s.Shard) || !exists || s.newest.Closed(sibling.Wallet) {
 			continue
 		}
-		if sibling.LimitedUntilMS != 0 && sibling.Number > wallet.OrderNumber(s.endedEpoch, s.ShardSeq) {
-			r.result.LostLimits = append(r.result.LostLimits, sibling.Wallet.String())
+		sync := &wallet.SyncLimits{Meta: r.meta(), Wallet: sibling.Wallet, Siblings: []wallet.SharedLimits{own}}
+		for _, other := range siblings {
+			if other != sibling {
+				sync.Siblings = append(sync.Siblings, wallet.SharedLimits{Sibling: other})
+			}
 		}
-		if err := r.apply(s, &wallet.SyncLimits{Meta: r.meta(), Wallet: sibling.Wallet, Siblings: []wallet.SharedLimits{own}}); err != nil {
+		if err := cmp.Or(r.replaceLostLimit(s, sibling), r.apply(s, sync)); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// replaceLostLimit gives a wallet the strictest loss limit if a sibling knows that it had one after a
+// change that is lost. Wallets do not tell each other the amounts, so any other could be too high.
+func (r *run) replaceLostLimit(s *shard, known wallet.Sibling) error {
+	isLost := known.LimitedUntilMS != 0 && known.Number > wallet.OrderNumber(s.endedEpoch, s.ShardSeq)
+	if !isLost || slices.Contains(r.result.LostLimits, known.Wallet.String()) {
+		return nil
+	}
+	r.result.LostLimits = append(r.result.LostLimits, known.Wallet.String())
+	return r.apply(s, &wallet.SetLimits{
+		Meta: wallet.Meta{Actor: actor, Reason: "the restore has lost the amount of this limit"}, Wallet: known.Wallet, Key: r.newKey(s),
+		Currency: known.Currency, Changes: []wallet.LimitChange{{Kind: known.Period, Value: 1}},
+	})
 }

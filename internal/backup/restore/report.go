@@ -116,7 +116,7 @@ type Result struct {
 	HeldOperators []string `json:"held_operators,omitempty"`
 	// HeldJackpots lists the operators whose pools take no rounds until an administrator resumes them.
 	HeldJackpots []string `json:"held_jackpots,omitempty"`
-	// LostLimits lists a restored area's wallets whose loss limits are lost, as far as other areas know.
+	// LostLimits lists a restored area's wallets whose loss limit is now one minor unit, because its amount is lost.
 	LostLimits []string `json:"lost_limits,omitempty"`
 	// Undone names wallets and payments, so it stays out of a drill's report.
 	Undone *Undone `json:"-"`

@@ -147,7 +147,7 @@ func (b *backupRestore) printAreaResult(out io.Writer, r *restoreReport, plan pr
 	fmt.Fprintf(table, "\nBefore the players of area %s return:\n", b.Area)
 	b.printReconciliationSteps(table, r)
 	if lost := r.Restored.LostLimits; len(lost) > 0 {
-		fmt.Fprintf(table, "  - Have the operators set the loss limits of these wallets again: %s\n", strings.Join(lost, ", "))
+		fmt.Fprintf(table, "  - These wallets have lost the amount of a loss limit, which is now one minor unit: %s. Have the operators set it again; the increase takes 24 hours.\n", strings.Join(lost, ", "))
 	}
 	if frozen > 0 {
 		fmt.Fprintf(table, "  - Resolve the frozen rounds (%d): edgereel round list\n", frozen)
