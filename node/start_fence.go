@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/edgereel/edgereel/internal/backup"
@@ -17,7 +18,7 @@ func (n *Node) startFence() error {
 	}
 	cfg := fence.Config{
 		Cluster: n.cfg.Cluster, DataDir: n.cfg.Data, RecoveredFrom: n.recovered, Interval: 4 * n.opts.BackupInterval,
-		Mesh: n.rpc, Peers: n.roster.AlivePeers, Metrics: n.tel.Metrics, Log: n.log,
+		UploadInterval: cmp.Or(n.opts.BackupInterval, n.cfg.Backup.Interval()), Mesh: n.rpc, Peers: n.roster.AlivePeers, Metrics: n.tel.Metrics, Log: n.log,
 		Replica: n.comparedReplica, LeaderOf: n.roster.LeaderOf, AreaOf: n.areaOfShard, Held: n.heldShards, Epoch: n.epochOf,
 	}
 	if n.cfg.Backup.Enabled() {

@@ -61,7 +61,9 @@ type Config struct {
 	Epoch  func(shard uint32) uint32
 	// Interval, if not 0, replaces the default time between two reads of the target.
 	Interval time.Duration
-	Mesh     meshcall.Mesh
+	// UploadInterval is the time between two uploads to the backup.
+	UploadInterval time.Duration
+	Mesh           meshcall.Mesh
 	// Peers returns the other voters that are alive.
 	Peers   func() []string
 	Metrics Metrics

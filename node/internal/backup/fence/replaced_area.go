@@ -57,6 +57,6 @@ func (f *Fence) errOutdated(s State, shard uint32) error {
 // uploads would overwrite those of the new hosts.
 func (f *Fence) allowLastUploads(s *State) {
 	if time.Since(s.readAt) < 2*f.cfg.Interval {
-		s.uploadUntil = time.Now().Add(f.cfg.Interval / 2)
+		s.uploadUntil = time.Now().Add(max(f.cfg.Interval/2, f.cfg.UploadInterval+f.cfg.Interval/4))
 	}
 }

@@ -43,3 +43,22 @@ func TestFence_StopsTheOldHostsOfAnArea(t *testing.T) {
 		wantUploads(t, old, false)
 	})
 }
+
+func TestFence_LetsAnOldHostMakeItsNextUpload(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		old, _ := voter(t, inAreas(Config{UploadInterval: time.Minute, Epoch: func(uint32) uint32 { return 1 }}, 1), nil)
+		advance(time.Second)
+		target, tree := read(t, old.cfg.Store)
+		tree = tree.With(tree.DeclareArea(lineage.AreaTakeover{Cluster: "old", Name: "us", Epoch: 2, Shards: []uint32{1}}, 0))
+		if err := target.Write(t.Context(), key, tree); err != nil {
+			t.Fatal(err)
+		}
+		for old.AreaEpoch() == 0 {
+			advance(time.Second)
+		}
+		advance(time.Minute)
+		wantUploads(t, old, true)
+		advance(defaultInterval / 4)
+		wantUploads(t, old, false)
+	})
+}
