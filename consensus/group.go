@@ -27,6 +27,8 @@ type Group struct {
 	members       *Members
 	machine       *machine
 	leaderMonitor *leaderMonitor
+	// lastAtOpen is the last index of the log that the replica started with.
+	lastAtOpen uint64
 	// comparison is nil if cfg.Compare is nil.
 	comparison *comparison
 	// candidacy is this replica's readiness during the leader's latest silence.
@@ -112,7 +114,7 @@ func Open(cfg Config) (*Group, error) {
 		cancel()
 		return nil, fmt.Errorf("open shard %d: %w", cfg.Shard, err)
 	}
-	g.raft = r
+	g.raft, g.lastAtOpen = r, r.LastIndex()
 	g.machine.raft.Store(r)
 	g.members = &Members{
 		raft: r, transport: t, node: cfg.Node, giveAway: g.GiveAway,

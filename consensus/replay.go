@@ -19,6 +19,10 @@ func (g *Group) applied() uint64 {
 	return max(snapshot, g.machine.appliedIndex.Load())
 }
 
+// IsBehindItsStart reports whether this replica has yet to apply entries that it had when it was
+// opened. Until then, its state can be older than the files that were derived from it.
+func (g *Group) IsBehindItsStart() bool { return g.applied() < min(g.lastAtOpen, g.raft.LastIndex()) }
+
 // replaying reports whether this replica must apply a long backlog or load games before it could
 // serve requests.
 func (g *Group) replaying() bool {

@@ -22,6 +22,8 @@ type Index struct {
 	Dir Dir
 	// HasSpace reports whether the disk can spare more bytes.
 	HasSpace func(bytes int64) bool
+	// Replaying reports whether the replica may know fewer files than before its start. It may be nil.
+	Replaying func() bool
 
 	// runs cover the first files without gaps.
 	runs atomic.Pointer[[]*openRun]

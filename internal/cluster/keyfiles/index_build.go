@@ -26,10 +26,12 @@ func (x *Index) Update(ctx context.Context, files func() []wallet.KeyFile) error
 	if err != nil {
 		return err
 	}
+	replaying, hasRunAhead := x.Replaying != nil && x.Replaying(), false
 	b := builder{Index: x, latest: files, files: files()}
 	for name := range names {
 		first, end, ok := spanOf(name)
-		if !ok || end > len(b.files) { // a run can be ahead of a replica that is still replaying its log
+		if !ok || end > len(b.files) {
+			hasRunAhead = hasRunAhead || ok
 			continue
 		}
 		if 0 <= first && first < end && runOf(b.files, first, end).name == name {
@@ -40,6 +42,10 @@ func (x *Index) Update(ctx context.Context, files func() []wallet.KeyFile) error
 	}
 	if err := errors.Join(b.undoWriteOffs(names), b.publishLongest()); err != nil {
 		return err
+	}
+	// The replay takes a moment, and then that run serves. Building its parts again can take hours.
+	if replaying && hasRunAhead {
+		return nil
 	}
 	return b.buildFrom(ctx, 0)
 }

@@ -37,6 +37,7 @@ type Group interface {
 	View(fn func(*wallet.Shard))
 	Submit(ctx context.Context, task consensus.Task) (consensus.Answer, error)
 	Leads() bool
+	IsBehindItsStart() bool
 	Voters() []string
 	GiveToReady(ctx context.Context, among ...string) error
 }
@@ -113,7 +114,7 @@ func (t *task) wakeUp() {
 
 // NewKeeper returns a keeper that has not started yet.
 func NewKeeper(cfg Config) *Keeper {
-	k := &Keeper{cfg: cfg, index: Index{Dir: cfg.Dir, HasSpace: cfg.HasSpace}}
+	k := &Keeper{cfg: cfg, index: Index{Dir: cfg.Dir, HasSpace: cfg.HasSpace, Replaying: cfg.Group.IsBehindItsStart}}
 	for _, t := range []*task{&k.watching, &k.offloading, &k.fetching, &k.indexing} {
 		t.wake = make(chan struct{}, 1)
 	}

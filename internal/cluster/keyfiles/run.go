@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io"
+	"math/bits"
 	"os"
 	"slices"
 	"sort"
@@ -63,12 +64,34 @@ func compareKeys(a, b []byte) int {
 // entries holds concatenated entries in the ascending order of their keys.
 type entries []byte
 
-// sortEntries sorts a list and concatenates it.
+// sortEntries sorts a list and concatenates it. Keys are hashes, so a counting sort by their first
+// bits leaves little to compare.
 func sortEntries(list []entry) entries {
-	slices.SortFunc(list, func(a, b entry) int { return compareKeys(a[:], b[:]) })
-	all := make(entries, 0, len(list)*entryBytes)
+	shift := 32 - bits.Len(uint(len(list)))
+	bucketOf := func(e *entry) uint32 { return binary.BigEndian.Uint32(e[:]) >> shift }
+	next := make([]int32, 1<<(32-shift)+1)
 	for i := range list {
-		all = append(all, list[i][:]...)
+		next[bucketOf(&list[i])+1]++
+	}
+	for i := 1; i < len(next); i++ {
+		next[i] += next[i-1]
+	}
+	sorted := make([]entry, len(list))
+	for i := range list {
+		bucket := bucketOf(&list[i])
+		sorted[next[bucket]] = list[i]
+		next[bucket]++
+	}
+	first := int32(0)
+	for _, end := range next {
+		if end-first > 1 {
+			slices.SortFunc(sorted[first:end], func(a, b entry) int { return compareKeys(a[:], b[:]) })
+		}
+		first = end
+	}
+	all := make(entries, 0, len(list)*entryBytes)
+	for i := range sorted {
+		all = append(all, sorted[i][:]...)
 	}
 	return all
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"path/filepath"
 	"testing"
 	"time"
 
@@ -80,6 +81,35 @@ func TestKeyFiles_AVoterThatCannotReadThemDoesNotLead(t *testing.T) {
 
 		c.must(os.Remove(path))
 		c.awaitLeader("eu1")
+		c.wantOldKeysKnown(id, "new")
+	})
+}
+
+// A voter's snapshot is usually older than its index, and it replays nothing without a leader.
+func TestKeyFiles_ARestartKeepsTheIndex(t *testing.T) {
+	tier.CI(t)
+	run(t, 1, func(c *cluster) {
+		id := c.openWallet("ann", "eu")
+		c.awaitKeyFiles("us1", c.expireKeys(id, 48))
+		c.must(c.nodes["us1"].Group(1).Snapshot())
+		for i := range keyFileKeys {
+			_, err := c.client.Operator(c.token).Deposit(c.Context(), &edgereelv1.DepositRequest{Wallet: id, TransactionId: fmt.Sprint("later-", i), AmountMinor: 1, Currency: "EUR"})
+			c.must(err)
+		}
+		runs := func(pattern string) []string {
+			names, err := filepath.Glob(filepath.Join(c.configs["us1"].Data, "expired", "1", pattern+".index"))
+			c.must(err)
+			return names
+		}
+		patience.Until(c.T, "the index covers five files", func() bool { return len(runs("0-5-*")) == 1 && len(runs("*")) == 1 })
+
+		c.stop("eu1", "us1", "ap1")
+		c.start("us1")
+		<-time.After(5 * time.Second)
+		if got := runs("*"); len(got) != 1 {
+			c.Errorf("the index was built again: %q", got)
+		}
+		c.start("eu1", "ap1")
 		c.wantOldKeysKnown(id, "new")
 	})
 }
