@@ -206,11 +206,18 @@ func TestReleases_Learned(t *testing.T) {
 // push would after its gate.
 func (c *cluster) push(t *testing.T, first *registry.Release, digest blobs.Digest, wasm []byte) {
 	t.Helper()
+	c.pushAs(t, nextVersion, first, digest, wasm)
+}
+
+func (c *cluster) pushAs(t *testing.T, version string, first *registry.Release, digest blobs.Digest, wasm []byte) {
+	t.Helper()
 	public := ed25519.PublicKey(bytes.Repeat([]byte{7}, ed25519.PublicKeySize))
 	_, err := c.studio(t, 2).AddStudioKey(t.Context(), &edgereelv1.AddStudioKeyRequest{
 		Studio: releases.BuiltinStudio, PublicKey: public, Person: "root", Reason: "the test",
 	})
-	must(t, err)
+	if api.DetailOf(err).GetCode() != "key_exists" {
+		must(t, err)
+	}
 	var documents [3]registry.Digest
 	for i := range documents {
 		text := fmt.Sprintf("document %d", i)
@@ -218,11 +225,11 @@ func (c *cluster) push(t *testing.T, first *registry.Release, digest blobs.Diges
 		must(t, c.nodes[0].Blobs().Put(blobs.Digest(documents[i]), int64(len(text)), strings.NewReader(text)))
 	}
 	r := *first
-	r.Version, r.KeyID, r.Module, r.ModuleBytes = nextVersion, registry.KeyID(public), registry.Digest(digest), int64(len(wasm))
+	r.Version, r.KeyID, r.Module, r.ModuleBytes = version, registry.KeyID(public), registry.Digest(digest), int64(len(wasm))
 	r.Envelope, r.ParSheet = documents[0], documents[1]
 	for _, op := range []registry.Op{
-		{ID: "push", Person: "ann", Draft: &registry.DraftOp{Release: r}},
-		{Person: "ann", Verdict: &registry.Verdict{Game: r.Game, Version: r.Version, Attempt: "push", Passed: true, Report: documents[2]}},
+		{ID: "push " + version, Person: "ann", Draft: &registry.DraftOp{Release: r}},
+		{Person: "ann", Verdict: &registry.Verdict{Game: r.Game, Version: r.Version, Attempt: "push " + version, Passed: true, Report: documents[2]}},
 	} {
 		_, err := c.nodes[0].Registry().Submit(t.Context(), op)
 		must(t, err)

@@ -4,15 +4,18 @@ import (
 	"bytes"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/chaos/verify"
+	"github.com/edgereel/edgereel/internal/casino/brandfile"
 	"github.com/edgereel/edgereel/internal/testkit/loopback"
 	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/storage/blobs"
 )
 
 // TestLong_UnloadedVersion uses the rounds of a version that every voter has freed after its rollback.
@@ -46,14 +49,7 @@ func TestLong_UnloadedVersion(t *testing.T) {
 		}
 
 		c.move(t, 0, "rolled_back")
-		for i := range c.nodes {
-			poll.Schedule{Limit: 5 * time.Minute, Interval: 5 * time.Second}.NoError(t, "the version is freed", func() error {
-				if slices.ContainsFunc(c.status(t, i).GetModules(), func(m *edgereelv1.ModuleStatus) bool { return m.GetDigest() == digest.String() }) {
-					return fmt.Errorf("node %d lists it", i)
-				}
-				return nil
-			})
-		}
+		c.awaitFreed(t, digest)
 
 		_, bearer := c.link(t, c.operator, played.GetRound())
 		if round, _ := c.readLinked(t, bearer); round.GetModuleDigest() != digest.String() || !bytes.Equal(round.GetSteps()[0].GetPresentation(), played.GetPresentation()) {
@@ -67,5 +63,58 @@ func TestLong_UnloadedVersion(t *testing.T) {
 			t.Errorf("the demo's round was finished on %v", digests)
 		}
 		c.verify(t)
+	})
+}
+
+func (c *cluster) awaitFreed(t *testing.T, digest blobs.Digest) {
+	t.Helper()
+	for i := range c.nodes {
+		poll.Schedule{Limit: 5 * time.Minute, Interval: 5 * time.Second}.NoError(t, "the version is freed", func() error {
+			if slices.ContainsFunc(c.status(t, i).GetModules(), func(m *edgereelv1.ModuleStatus) bool { return m.GetDigest() == digest.String() }) {
+				return fmt.Errorf("node %d lists it", i)
+			}
+			return nil
+		})
+	}
+}
+
+// A version that the voters cannot load yet stands for a table that takes minutes to open.
+func TestLong_APinWaitsForItsVersion(t *testing.T) {
+	tier.Long(t)
+	t.Parallel()
+	loopback.Simulate(t, func(t *testing.T) {
+		c := newCluster(t)
+		p := c.newPlayer(t, "vera", "eu-west", 10_000_000)
+		first := c.nodes[0].Registry().State().Releases(releaseGame)[0]
+		for _, version := range []string{"2.0.0", "3.0.0", "4.0.0"} {
+			wasm, digest := rebuilt(t, releaseGame, version)
+			must(t, c.nodes[0].Blobs().Put(digest, int64(len(wasm)), bytes.NewReader(wasm)))
+			c.pushAs(t, version, first, digest, wasm)
+			for _, to := range []string{"approved", "live"} {
+				retried(t, c.studio(t, 0).MoveRelease, &edgereelv1.MoveReleaseRequest{Game: releaseGame, Version: version, To: to, Person: "ben"})
+			}
+			c.follows(t, version)
+		}
+		wasm, digest := rebuilt(t, releaseGame, "2.0.0")
+		c.awaitFreed(t, digest)
+		for _, n := range c.nodes {
+			must(t, n.Blobs().Delete(digest))
+		}
+
+		set := edgereelv1connect.NewBrandServiceClient(c.client(1, c.operator)).SetBrand
+		pin, err := brandfile.ReadCatalogue(strings.NewReader(fmt.Sprintf("games: [{game: %s, version: 2.0.0}]", releaseGame)))
+		must(t, err)
+		pin.Operator = "acme"
+		returns(t, "module_not_spread", set, pin)
+		session := c.openSession(t, p, releaseGame, "before")
+		c.finish(t, 0, p, session, c.leaveOpen(t, p, session))
+
+		must(t, c.nodes[0].Blobs().Put(digest, int64(len(wasm)), bytes.NewReader(wasm)))
+		retried(t, set, pin)
+		retried(t, c.plays(0, p).CloseSession, &edgereelv1.CloseSessionRequest{Wallet: p.wallet, Session: session})
+		session = c.openSession(t, p, releaseGame, "after")
+		if digests := c.finish(t, 0, p, session, c.leaveOpen(t, p, session)); digests[digest.String()] == 0 {
+			t.Errorf("the pinned round ran on %v", digests)
+		}
 	})
 }

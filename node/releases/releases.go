@@ -225,10 +225,7 @@ func (s *Service) AwaitGame(ctx context.Context, digest [32]byte) gamelogic.Game
 	if g := s.Game(digest); g != nil {
 		return g
 	}
-	state, _ := s.cfg.Registry.Changed()
-	if slices.ContainsFunc(state.ReleasesOfModule(digest), func(r *registry.Release) bool { return r.Played }) {
-		s.Want(digest)
-	} else if !s.needed(state)[digest] {
+	if state, _ := s.cfg.Registry.Changed(); !s.WantPlayed(digest) && !s.needed(state)[digest] {
 		return s.Game(digest)
 	}
 	for {
@@ -239,6 +236,16 @@ func (s *Service) AwaitGame(ctx context.Context, digest [32]byte) gamelogic.Game
 			return g
 		}
 	}
+}
+
+// WantPlayed is like Want for a game that has been in play. It reports false for any other.
+func (s *Service) WantPlayed(digest wallet.Hash) bool {
+	state, _ := s.cfg.Registry.Changed()
+	played := slices.ContainsFunc(state.ReleasesOfModule(registry.Digest(digest)), func(r *registry.Release) bool { return r.Played })
+	if played {
+		s.Want(digest)
+	}
+	return played
 }
 
 // Want asks the installer to load a game. It does not block.

@@ -63,6 +63,8 @@ type Store struct {
 	Returns Returns
 	// RecountPots adds every shard's latest contributions to the registry's pots. It may be nil.
 	RecountPots func(context.Context) error
+	// AwaitPinned returns once the voters can run retired releases. It may be nil.
+	AwaitPinned func(context.Context, []*registry.Release) error
 	// FrontEnds is needed only for warnings about Stake Engine games. It may be nil.
 	FrontEnds *FrontEnds
 
@@ -154,6 +156,9 @@ func (s *Store) Commit(ctx context.Context, c Change) (_ Committed, err error) {
 		if inShards, err = c.ReadShards(ctx); err != nil {
 			return Committed{}, err
 		}
+	}
+	if err := s.awaitNewPins(ctx, cmp.Or(s.Registered(c.Operator), inShards), c); err != nil {
+		return Committed{}, err
 	}
 	stored := s.Registered(c.Operator)
 	if s.RecountPots != nil && needsRecount(stored, c.Request) {

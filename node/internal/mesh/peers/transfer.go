@@ -107,8 +107,15 @@ func (p *Client) HasBlobs(ctx context.Context, node string, digests [][]byte) (b
 	return reply.GetHas(), err
 }
 
-// ServeHas handles MethodHas. ring is nil on a node without seed keys.
-func ServeHas(modules rounds.Modules, ring *seeds.Ring, store *blobs.Store, body []byte) ([]byte, error) {
+// Modules are a node's loaded games.
+type Modules interface {
+	rounds.Modules
+	WantPlayed(digest wallet.Hash) bool
+}
+
+// ServeHas handles MethodHas. It starts loading a retired version, because the caller is about to
+// need it. ring is nil on a node without seed keys.
+func ServeHas(modules Modules, ring *seeds.Ring, store *blobs.Store, body []byte) ([]byte, error) {
 	var req edgereelv1.HasRequest
 	if err := proto.Unmarshal(body, &req); err != nil {
 		return nil, fmt.Errorf("read the request: %w", err)
@@ -116,6 +123,9 @@ func ServeHas(modules rounds.Modules, ring *seeds.Ring, store *blobs.Store, body
 	has := true
 	if digest := req.GetModuleDigest(); len(digest) > 0 {
 		has = len(digest) == len(wallet.Hash{}) && rounds.Check(modules, wallet.Hash(digest), uint16(req.GetMeterVersion()), req.GetFuelPerStep()) == nil
+		if !has && len(digest) == len(wallet.Hash{}) {
+			modules.WantPlayed(wallet.Hash(digest))
+		}
 	}
 	if key := req.GetSeedKey(); key != "" {
 		has = has && ring != nil && slices.Contains(ring.KeyIDs(), key)
