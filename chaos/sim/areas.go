@@ -13,8 +13,10 @@ func placeInAreas(p *provision.Plan, areas []string) {
 		operators = append(operators, config.Operator{ID: brandIn(area), Jurisdiction: "test", Area: area})
 	}
 	for i, n := range p.Nodes {
-		area, _ := continents.Locate(n.Region)
-		p.Nodes[i].Area, p.Nodes[i].Config.Operators = continents.Areas[area], operators
+		if area, _ := continents.Locate(n.Region); area < len(areas) {
+			p.Nodes[i].Area = areas[area]
+		}
+		p.Nodes[i].Config.Operators = operators
 	}
 	p.SlotsPerShard = provision.SlotsPerShard(p.Shards)
 	p.PlaceInAreas(p.AllVoters())

@@ -77,6 +77,8 @@ type ClusterConfig struct {
 	LogLevel  string
 	LogOutput io.Writer
 
+	// thirdSite adds a voter without an area to two areas, on the third continent.
+	thirdSite bool
 	// seamless adds a casino that keeps its players' balances.
 	seamless bool
 	// backedUp adds a backup. restoreFrom, if set, is the backup that the cluster starts from.
@@ -89,6 +91,9 @@ type ClusterConfig struct {
 func (cfg *ClusterConfig) setDefaults() {
 	if cfg.Areas > 0 {
 		cfg.Regions, cfg.Continents = slices.Concat(continents.AreaRegions[:cfg.Areas]...), true
+	}
+	if cfg.thirdSite {
+		cfg.Regions = append(cfg.Regions, continents.Regions[2])
 	}
 	if cfg.Regions == nil {
 		cfg.Regions = []string{"eu-west", "us-east", "ap-south"}

@@ -139,7 +139,8 @@ func (c Config) validateRoles(v *checks) {
 		v.want(!slices.Contains(c.Roles[:i], r), key, "%q is listed twice", r)
 	}
 	votes := len(c.Votes()) > 0
-	v.want(!c.HasRole(RoleVoter) || votes, "roles", "has %s, but no shard lists %q among its voters; add it there or drop the role", RoleVoter, c.Node)
+	breaksTie := slices.Contains(c.Registry.Voters, c.Node) && slices.ContainsFunc(c.Peers, func(p Peer) bool { return p.Area != "" })
+	v.want(!c.HasRole(RoleVoter) || votes || breaksTie, "roles", "has %s, but no shard lists %q among its voters; add it there or drop the role", RoleVoter, c.Node)
 	v.want(c.HasRole(RoleVoter) || !votes, "roles", "lacks %s, but a shard lists %q among its voters; add the role or remove the node from the shard", RoleVoter, c.Node)
 }
 

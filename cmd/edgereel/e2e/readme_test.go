@@ -192,7 +192,7 @@ func (r *reader) build(b block) string {
 // drawPorts finds free ports for a page that names its own.
 func (r *reader) drawPorts() {
 	r.t.Helper()
-	const count = 18 // two for each of nine nodes
+	const count = 20 // two for each of ten nodes
 	first, err := provision.FreePorts(count)
 	if err != nil {
 		r.t.Fatal(err)

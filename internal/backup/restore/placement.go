@@ -39,7 +39,10 @@ func (r *run) spreadShards(context.Context) error {
 	for _, n := range r.plan.Nodes {
 		if slices.Contains(r.plan.AllVoters(), n.Node) {
 			next.AddHost(n.Node, n.Region)
-			regions = append(regions, n.Region)
+			isHome := slices.ContainsFunc(next.Shards, func(s placement.Shard) bool { return s.Home == n.Region })
+			if thirdSite := len(next.Areas.Names()) > 1 && next.Areas[n.Region] == "" && !isHome; !thirdSite {
+				regions = append(regions, n.Region)
+			}
 		}
 	}
 	keepAreasTogether(next, oldAreas, regions)

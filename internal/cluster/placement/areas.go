@@ -58,22 +58,29 @@ func (p *Placement) allows(g Shard, region string) bool {
 
 // hostsFor returns the placement as the planner sees it when it chooses a group's voters. For a
 // shard, the hosts of other areas count as drained. For the registry, each area counts as one
-// region, if there are enough of them to survive the loss of one.
-func (p *Placement) hostsFor(g Shard) *Placement {
+// region, if it can then survive the loss of one. The hosts in outside cannot vote in the registry.
+func (p *Placement) hostsFor(g Shard, outside []string) *Placement {
 	seen := *p
 	seen.Hosts = slices.Clone(p.Hosts)
-	areas := map[string]bool{}
-	for _, node := range p.usableHosts() {
-		areas[p.AreaOf(node)] = true
-	}
-	delete(areas, "")
+	byArea := g.ID == 0 && p.hasThreeSites(outside)
 	for i, h := range p.Hosts {
 		seen.Hosts[i].Drained = h.Drained || !p.allows(g, h.Region)
-		if area := p.Areas[h.Region]; g.ID == 0 && len(areas) >= 3 && area != "" {
+		if area := p.Areas[h.Region]; byArea && area != "" {
 			seen.Hosts[i].Region = "area " + area
 		}
 	}
 	return &seen
+}
+
+// hasThreeSites reports whether the usable hosts are in three areas, or in two and a region without one.
+func (p *Placement) hasThreeSites(outside []string) bool {
+	sites := map[string]bool{}
+	for _, node := range p.usableHosts() {
+		if !slices.Contains(outside, node) {
+			sites[p.AreaOf(node)] = true
+		}
+	}
+	return len(sites) >= 3
 }
 
 // addAreas gives regions their areas. A region keeps its area for good, because its shards may

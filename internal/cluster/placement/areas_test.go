@@ -64,13 +64,41 @@ func TestAreas_ShardsStayInTheirArea(t *testing.T) {
 }
 
 func TestAreas_ThirdAreaGetsAVoteInTheRegistry(t *testing.T) {
-	p, _ := carryOut(t, founded(3, "a1 d1 b1", "c1 e1 f1 g1 h1 i1"), Goal{Areas: areasNamed("abc", "def")})
+	p, _ := carryOut(t, founded(3, "a1 d1 b1", "c1 e1 f1"), Goal{Areas: areasNamed("abc", "def")})
 	if !slices.Equal(p.Registry.Voters, []string{"a1", "d1", "b1"}) {
 		t.Errorf("with two areas, the registry moved to %v", p.Registry.Voters)
+	}
+	for _, region := range []string{"g", "h", "i"} {
+		p.AddHost(region+"1", region)
 	}
 	p, _ = carryOut(t, p, Goal{Areas: areasNamed("ghi"), AddShards: []string{"h"}})
 	if checkAreas(t, p); !slices.Equal(p.ShardsIn("ghi"), []uint32{4}) || !slices.Equal(p.ShardsIn("abc"), []uint32{1, 3}) {
 		t.Errorf("the shards are %+v", p.Shards)
+	}
+}
+
+func TestAreas_ThirdSiteBreaksTheTie(t *testing.T) {
+	two := Goal{Areas: areasNamed("abc", "def")}
+	p, _ := carryOut(t, founded(3, "a1 d1 b1", "c1 e1 f1 x1"), two)
+	if checkAreas(t, p); !p.Registry.Votes("x1") || len(p.HeldBy("x1")) > 0 {
+		t.Errorf("the registry has the voters %v, and the third site has the shards %v", p.Registry.Voters, p.HeldBy("x1"))
+	}
+	if _, moves, err := planner.Plan(p, Goal{}); err != nil || len(moves) > 0 {
+		t.Errorf("another rebalance makes the moves %v: %v", moves, err)
+	}
+	if drained, _ := carryOut(t, p, Goal{Drain: []string{"x1"}}); drained.Registry.Votes("x1") || len(drained.Registry.Voters) != 3 {
+		t.Errorf("without the third site, the registry has the voters %v", drained.Registry.Voters)
+	}
+
+	withoutCopy := planner
+	withoutCopy.OutsideRegistry = []string{"x1"}
+	if after, _, err := withoutCopy.Plan(founded(3, "a1 d1 b1", "c1 e1 f1 x1"), two); err != nil || after.Registry.Votes("x1") {
+		t.Errorf("a host without a copy of the registry gets a vote, or prevents the plan: %v", err)
+	}
+	// The voters that wait to become the second area must not take the registry's quorum.
+	one, _ := carryOut(t, founded(3, "a1 b1 c1", "d1 e1 f1"), Goal{Areas: areasNamed("abc")})
+	if !slices.Equal(one.Registry.Voters, []string{"a1", "b1", "c1"}) {
+		t.Errorf("with one area, the registry moved to %v", one.Registry.Voters)
 	}
 }
 

@@ -43,7 +43,7 @@ func (pl Planner) Plan(before *Placement, goal Goal) (*Placement, []Move, error)
 	}
 	for _, g := range after.Groups() {
 		like := cmp.Or(before.Group(g.ID), &before.Shards[0])
-		if err := pl.chooseVoters(after.hostsFor(g), after.Group(g.ID), cmp.Or(goal.Replicas, pl.size(*like)), like.Voters); err != nil {
+		if err := pl.chooseVoters(after.hostsFor(g, pl.OutsideRegistry), after.Group(g.ID), cmp.Or(goal.Replicas, pl.size(*like)), like.Voters); err != nil {
 			name := GroupName(g.ID)
 			if area := after.Areas[g.Home]; area != "" {
 				name += ", which stays in area " + area + ","

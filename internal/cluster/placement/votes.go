@@ -88,7 +88,7 @@ func (p *Placement) checkQuorum(before Shard, after []string) error {
 		region := p.RegionOf(node)
 		votes := p.countIn(region, after)
 		gains := 2*votes > len(after) && 2*p.countIn(region, before.Voters) <= len(before.Voters)
-		if gains && region != "" && votes < len(after) && votes > p.hostsFor(before).regionLimit(len(after)) {
+		if gains && region != "" && votes < len(after) && votes > p.hostsFor(before, nil).regionLimit(len(after)) {
 			return fmt.Errorf("region %s would have %d of the %d votes of %s, which could then not survive the loss of that region",
 				region, votes, len(after), GroupName(before.ID))
 		}

@@ -23,7 +23,7 @@ func (p Plan) Areas() placement.Areas {
 
 // PlaceInAreas sets Voters and MoreVoters for the given voters, which must be in three or more
 // regions of each area. The homes of the shards go round the regions. A shard's first voter is in its
-// home, and the others are in the next regions of that area.
+// home, and the others are in the next regions of that area. A voter without an area gets no shard.
 func (p *Plan) PlaceInAreas(voters []string) {
 	areas, regions, nodesIn := p.Areas(), p.regions(voters), map[string][]string{}
 	for _, n := range p.Nodes {
@@ -42,11 +42,12 @@ func (p *Plan) PlaceInAreas(voters []string) {
 	}
 	registry := spread[:min(foundingVoters, len(spread))]
 	p.MoreVoters = slices.DeleteFunc(slices.Clone(voters), func(node string) bool { return slices.Contains(registry, node) })
+	homes := p.regionsInAreas(voters)
 	p.Voters = func(shard int) (names []string) {
 		if shard == 0 {
 			return registry
 		}
-		home, turn := regions[(shard-1)%len(regions)], (shard-1)/len(regions)
+		home, turn := homes[(shard-1)%len(homes)], (shard-1)/len(homes)
 		near := regionsNear(areas, regions, home)
 		for i := range min(foundingVoters, len(near)) {
 			nodes := nodesIn[near[(slices.Index(near, home)+i)%len(near)]]
@@ -54,6 +55,12 @@ func (p *Plan) PlaceInAreas(voters []string) {
 		}
 		return names
 	}
+}
+
+// regionsInAreas returns the voters' regions that have an area.
+func (p Plan) regionsInAreas(voters []string) []string {
+	areas := p.Areas()
+	return slices.DeleteFunc(p.regions(voters), func(region string) bool { return areas[region] == "" })
 }
 
 // regionsNear returns those of the regions that are in the same area as region.
@@ -71,9 +78,15 @@ func (p Plan) areaProblems(voters []string, operators []config.Operator, grown b
 		wrong("voters", "%s", text)
 	}
 	areas, regions := p.Areas(), p.regions(voters)
+	var outside []int
 	for i, n := range p.Nodes {
-		if areas[n.Region] == "" && !grown && slices.Contains(voters, n.Node) {
-			wrong(fmt.Sprintf("nodes[%d].area", i), "is missing; give every voter an area, or none")
+		if areas[n.Region] == "" && slices.Contains(voters, n.Node) {
+			outside = append(outside, i)
+		}
+	}
+	if breaksTie := len(outside) == 1 && len(areas.Names()) == 2; !breaksTie && !grown {
+		for _, i := range outside {
+			wrong(fmt.Sprintf("nodes[%d].area", i), "is missing; give every voter an area, except for one at a third site if there are two areas")
 		}
 	}
 	for _, area := range areas.Names() {
@@ -90,9 +103,9 @@ func (p Plan) areaProblems(voters []string, operators []config.Operator, grown b
 	return problems
 }
 
-// idleVoter returns a voter that would hold no shard, or "".
+// idleVoter returns a voter that would have no vote in a shard or in the registry, or "".
 func (p Plan) idleVoter() string {
-	idle := p.AllVoters()
+	idle := slices.Clone(p.MoreVoters)
 	for shard := 1; shard <= p.Shards; shard++ {
 		idle = slices.DeleteFunc(idle, func(node string) bool { return slices.Contains(p.voters(shard), node) })
 	}

@@ -2,6 +2,7 @@ package provision
 
 import (
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -44,13 +45,40 @@ func TestReadPlan_Areas(t *testing.T) {
 	}
 }
 
+const thirdSite = "  - {node: x, region: x, address: \"10.0.1.1:7443\"}\n"
+
+func TestReadPlan_ThirdSite(t *testing.T) {
+	six := planWithAreas("ea eb ec ua ub uc")
+	without, err := parsePlan("plan.yaml", []byte(six), false)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, text := range []string{six + thirdSite, strings.Replace(six, "nodes:\n", "nodes:\n"+thirdSite, 1)} {
+		plan, err := parsePlan("plan.yaml", []byte(text), false)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, n := range plan.Nodes {
+			cfg := plan.config(n)
+			if !slices.Equal(slices.Sorted(slices.Values(cfg.Registry.Voters)), []string{"ea", "ua", "x"}) || !cfg.HasRole(config.RoleVoter) {
+				t.Errorf("%s has the roles %v and the registry %+v", n.Node, cfg.Roles, cfg.Registry)
+			}
+			if !reflect.DeepEqual(cfg.Shards, without.config(without.Nodes[0]).Shards) {
+				t.Errorf("the third site changes the shards of %s to %+v", n.Node, cfg.Shards)
+			}
+		}
+	}
+}
+
 func TestReadPlan_RefusedAreas(t *testing.T) {
 	six := planWithAreas("ea eb ec ua ub uc")
 	for refusal, text := range map[string]string{
 		"area u needs voters in 3 regions":             planWithAreas("ea eb ec ua ub ub2"),
 		"area e needs voters in 3 regions":             six + "voters: [ea, eb, ua, ub, uc]",
 		`voters: "nobody" is not in nodes`:             six + "voters: [nobody]",
-		"nodes[6].area: is missing":                    six + `  - {node: x, region: x, address: "10.0.1.1:7443"}`,
+		"nodes[3].area: is missing":                    planWithAreas("ea eb ec") + thirdSite,
+		"nodes[7].area: is missing":                    six + thirdSite + `  - {node: y, region: y, address: "10.0.1.2:7443"}`,
+		"nodes[9].area: is missing":                    planWithAreas("ea eb ec ua ub uc aa ab ac") + thirdSite,
 		"a region is in one area":                      six + `  - {node: x, region: ea, area: u, address: "10.0.1.1:7443"}`,
 		`operators[0].area: is ""; name the area`:      strings.Replace(six, ", area: e}", "}", 1),
 		"operators[0].area: is set, but no node has":   strings.ReplaceAll(planWithAreas("ea eb ec"), "area: e, ", ""),

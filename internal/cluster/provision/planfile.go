@@ -164,7 +164,7 @@ func (f planFile) placeInAreas(p *Plan, voters []string, grown bool) []config.Pr
 		p.Shards, p.Voters = 1, func(int) []string { return registry }
 		return nil
 	}
-	text := p.setShards(f.Shards, len(p.regions(voters)))
+	text := p.setShards(f.Shards, len(p.regionsInAreas(voters)))
 	if idle := p.idleVoter(); text == "" && idle != "" {
 		text = fmt.Sprintf("is %d, so %s would hold none; raise it, or add that voter later", p.Shards, idle)
 	}

@@ -84,7 +84,8 @@ a zone.
 
 For players on several continents, give each voter and each operator an "area". An
 area needs voters in three or more regions that are near each other, and keeps its
-shards among them. See docs/operate/areas.md.
+shards among them. With two areas, add one voter without an area at a third site,
+so that either area can be lost. See docs/operate/areas.md.
 
 "shards" is the number of wallet shards: at least one for each voting region, at
 most 48, and by default four for each. A cluster grows by moving whole shards.

@@ -32,9 +32,13 @@ const RegistryHeartbeat = 300 * time.Millisecond
 const idleCommit = 500 * time.Millisecond
 
 // acrossRegions reports whether this node shares a shard with a voter in another
-// region.
+// region. For a voter that was founded without shards, the registry counts instead.
 func acrossRegions(cfg *config.Config) bool {
-	for _, s := range cfg.Votes() {
+	groups := cfg.Votes()
+	if len(groups) == 0 && cfg.HasRole(config.RoleVoter) {
+		groups = []config.Shard{{Voters: cfg.Registry.Voters}}
+	}
+	for _, s := range groups {
 		for _, v := range s.Voters {
 			if p, ok := cfg.Peer(v); ok && p.Region != cfg.Region {
 				return true
