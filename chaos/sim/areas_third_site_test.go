@@ -12,8 +12,8 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/internal/chaos/continents"
+	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
-	"github.com/edgereel/edgereel/internal/util/wait"
 )
 
 // thirdSite is the index of the member that has no area.
@@ -22,12 +22,7 @@ const thirdSite = 6
 // awaitDespiteLosses is like await, but allows members to be down.
 func (w *areaWorld) awaitDespiteLosses(what string, holds func() error) {
 	w.t.Helper()
-	deadline := time.Now().Add(time.Minute)
-	for err := holds(); err != nil; err = holds() {
-		if time.Now().After(deadline) || !wait.For(w.ctx, 250*time.Millisecond) {
-			w.t.Fatalf("%s: %v", what, err)
-		}
-	}
+	poll.Schedule{Limit: time.Minute, Interval: 250 * time.Millisecond}.NoError(w.t, what, holds)
 }
 
 // loseEachSite stops each area and the third site in turn. The rest must still create brands, which
