@@ -159,7 +159,7 @@ var codes = []Code{
 	{"internal", unknown, connect.CodeInternal, plain, "Retry the request with the same idempotency key until its outcome is known."},
 	{"overloaded", retryable, connect.CodeUnavailable, plain, retrySoon},
 	{"no_leader", retryable, connect.CodeUnavailable, plain, retrySoon},
-	{"not_here", retryable, connect.CodeUnavailable, plain, "Retry the request on another node."},
+	{"not_here", retryable, connect.CodeUnavailable, plain, "Retry the request on another node. If the error names nodes, use one of those."},
 	{"cluster_replaced", retryable, connect.CodeFailedPrecondition, plain, "Send the same request to the cluster that has taken over, with a token of that cluster. If none has, wait for the restore."},
 	{"disk_full", retryable, connect.CodeUnavailable, plain, "Retry the same request later. An administrator must free disk space on the node."},
 	{"shards_left", unknown, connect.CodeUnavailable, plain, "Retry the same request until every shard has applied it. Shards that already have are not affected."},

@@ -2,6 +2,7 @@ package api
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"connectrpc.com/connect/v2"
@@ -100,6 +101,12 @@ func RefuseWithHint(code, hint, format string, args ...any) error {
 	c := usual(code)
 	c.Hint = hint
 	return c.Errorf(format, args...)
+}
+
+// RefuseAndRedirect is like [Refuse], and also names the nodes that can serve the request.
+func RefuseAndRedirect(nodes []string, code, format string, args ...any) error {
+	c, hint := usual(code), "Send the same request to one of these nodes: "+strings.Join(nodes, ", ")+"."
+	return DetailedError(&edgereelv1.ErrorDetail{Effect: c.Effect, Code: c.Name, Hint: hint, Nodes: nodes}, c.Status, format, args...)
 }
 
 // RefuseByRegistry converts a rejection by the release registry, which supplies its

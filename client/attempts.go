@@ -221,6 +221,10 @@ func (r *retrier) result(ctx context.Context, f *flight) (proto.Message, *Error)
 			r.hedges.earn((r.width - 1) * callsPerHedge)
 		}
 		return f.response, nil
+	case r.awaited != nil && f.failed.redirects() && !slices.Contains(f.failed.detail.GetNodes(), r.awaited.at.Name):
+		r.awaited.late = true // it waits for the same area
+		r.awaited.at.setLate(r.awaited, true)
+		r.awaited, r.gone = nil, nil
 	case r.awaited != nil: // a newer attempt may yet succeed
 		return nil, nil
 	case ctx.Err() != nil && f.sure.Load() && r.p.last.detail.GetCode() != "": // the earlier error says more

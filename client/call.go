@@ -75,7 +75,8 @@ type handle struct {
 	// served is the node that completed the last call.
 	served *node
 	// leads is the shard leader that committed the last operation, or nil if unknown.
-	leads *node
+	leads  *node
+	detour detour
 	// inRound keeps the caller on its node while a game round is open, unless the node
 	// fails.
 	inRound bool
@@ -140,8 +141,12 @@ type progress struct {
 	left []int
 	late bool
 	last failure
-	// cause is the latest rejection other than not_here, which only points to other nodes.
+	// cause is the latest rejection other than a plain not_here, which only points to other nodes.
 	cause failure
+	// directed names the nodes to try first, because the others are cut off from the data.
+	// redirects counts the responses that named such nodes.
+	directed  []string
+	redirects int
 }
 
 // unsure reports whether an earlier attempt may still commit.
@@ -236,10 +241,15 @@ func (h *handle) judge(op operation, p *progress) *Error {
 		return nil
 	}
 	p.refusals++
-	if code != codeNotHere {
+	if code != codeNotHere || p.last.redirects() {
 		p.cause = p.last
 	}
 	switch {
+	case p.last.redirects():
+		// The nodes that this call has left were waiting for the same area, and are not at fault.
+		p.directed, p.left = p.last.detail.GetNodes(), nil
+		p.redirects++
+		h.move(op, p)
 	case code == codeTooFast, code == CodeJackpotPending, code == CodeJackpotBusy: // every node would respond alike
 		p.refusals, p.since = 0, h.c.cfg.Now().Add(time.Duration(p.last.detail.GetRetryAfterMs())*time.Millisecond)
 	case (code == codeOverloaded || code == codeRateLimited) && p.last.detail.GetRetryAfterMs() > 0:
@@ -300,7 +310,9 @@ func (h *handle) settle(op operation) {
 		return
 	}
 	if !h.inRound || h.at == nil {
-		h.at = h.c.choose(h.leads)
+		if h.at = h.onDetour(op); h.at == nil {
+			h.at = h.c.choose(h.leads)
+		}
 	}
 	h.at = cmp.Or(h.c.substitute(h.at), h.at)
 }
@@ -317,7 +329,8 @@ func (h *handle) learn(op operation, response proto.Message) {
 }
 
 // move switches to the best node that this call has not tried, and starts over once it
-// has tried them all. It skips the nodes that have an attempt in flight.
+// has tried them all. It prefers the nodes to which the call was directed, and skips those that
+// have an attempt in flight.
 //
 // If all remaining nodes have been reported down, the call first stays on the current
 // node for one more try. After that it tries the remaining nodes anyway, because the
@@ -335,7 +348,10 @@ func (h *handle) move(op operation, p *progress) {
 	gone := func(n *node) bool {
 		return h.c.cfg.Now().Sub(time.Unix(0, n.goneAt.Load())) < h.c.cfg.SuspectTime || h.c.substitute(n) != nil
 	}
-	var next *node
+	if p.last.silent && p.redirects == 0 {
+		p.directed = h.distantLeader()
+	}
+	next := h.bestOf(p.directed, func(n *node) bool { return untried(n) && !gone(n) })
 	for _, i := range h.c.failoverOrder(p.last.silent) {
 		if n := h.c.nodes[i]; untried(n) && (next == nil || gone(next) && !gone(n)) {
 			next = n
@@ -352,8 +368,12 @@ func (h *handle) move(op operation, p *progress) {
 }
 
 // pause returns the delay before the next attempt, with exponential backoff and jitter. There
-// is none after an unresponsive or draining node while other nodes remain to be tried.
+// is none after an unresponsive or draining node while other nodes remain to be tried, nor after
+// the first redirect.
 func (h *handle) pause(p *progress) time.Duration {
+	if p.last.redirects() && p.redirects == 1 {
+		return 0
+	}
 	if p.last.silent && p.silences < len(h.c.nodes) || p.last.unasked && p.attempts < len(h.c.nodes) {
 		return 0
 	}
@@ -373,7 +393,8 @@ func (p *progress) giveUp(ctx context.Context, op operation) *Error {
 	if p.last.err == nil {
 		p.last = classify(context.Cause(ctx)) // nothing was sent
 	}
-	if p.last.detail.GetCode() == codeNotHere && p.cause.err != nil || p.last.silent && namesUnreachablePart(p.cause.detail.GetCode()) {
+	explainsSilence := p.cause.redirects() || namesUnreachablePart(p.cause.detail.GetCode())
+	if p.last.detail.GetCode() == codeNotHere && p.cause.err != nil || p.last.silent && explainsSilence {
 		p.last = p.cause
 	}
 	effect := NotAppliedRetryable
@@ -412,6 +433,7 @@ func (h *handle) finish(op operation, p *progress, began time.Time, response pro
 	ended := h.c.cfg.Now()
 	if !op.pinned && (failed == nil || failed.Effect == NotApplied) {
 		h.servedBy(h.at)
+		h.noteDetour(op, p)
 	}
 	h.stats.Calls++
 	h.stats.Attempts += uint64(p.attempts)

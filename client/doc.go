@@ -79,6 +79,11 @@
 // to the node. Other calls return only if that call succeeds. If a call fails on every
 // node, the shard is at fault and no node is penalized.
 //
+// A node that is cut off from a wallet's area names that area's voters. The call goes
+// straight to them, and no node is penalized. For 30 s, the same Player or Operator starts
+// its calls about that wallet there. If a node is silent and the shard's leader is farther
+// away than the standbys, the first hedge goes to the leader.
+//
 // A minute after the last call, the client stops probing and its connections time out.
 // The next call reconnects.
 //

@@ -139,6 +139,9 @@ type failure struct {
 	err     error
 }
 
+// redirects reports whether the node has named others that can serve the call.
+func (f failure) redirects() bool { return len(f.detail.GetNodes()) > 0 }
+
 func classify(err error) failure {
 	detail := api.DetailOf(err)
 	f := failure{detail: detail, err: err, effect: Unknown, unasked: errors.Is(err, errNotAsked)}

@@ -146,6 +146,7 @@ func (n *Node) startMembership() error {
 	if err != nil {
 		return err
 	}
+	n.gossipTransport = gossip
 	var join []membership.Peer
 	for _, p := range n.cfg.Peers {
 		join = append(join, membership.Peer{Node: p.Node, Mesh: p.Mesh})

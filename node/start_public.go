@@ -50,7 +50,7 @@ func (n *Node) startPublic() error {
 	if n.cfg.Browser.GamesURL != "" {
 		cfg.PageURL = n.newGameSite(regionmap.Of(&n.cfg)).PageURL
 	}
-	n.relay.Holders, cfg.ReplicaRelay = n.holders, n.relay.CallReplica
+	n.relay.Holders, n.relay.Redirect, cfg.ReplicaRelay = n.holders, n.router.Redirect, n.relay.CallReplica
 	cfg.Backup = fence.Service{BackupServiceHandler: n.backup, Fence: n.fence}
 	if n.cfg.Backup.Enabled() {
 		cfg.BackupExpiry = shipper.Expiry(n.cfg.Backup.Retention())

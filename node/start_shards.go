@@ -63,9 +63,13 @@ func (n *Node) startShards() error {
 		return err
 	}
 	slots = slots.WithSlotsPerShard(n.cfg.SlotsPerShard)
+	reach := members.Reach{
+		Node: n.cfg.Node, Region: n.cfg.Self().Region, Started: time.Now(), Placement: n.roster.Placement.Now, Leader: n.roster.GossipedLeader,
+		Inbound: n.gossipTransport.Inbound, RTT: n.mesh.RTT,
+	}
 	n.router = router.New(router.Config{
 		Node: n.cfg.Node, Slots: slots, Mesh: n.trunk, Logger: n.log, Tracer: n.tel.Tracer, Hint: n.roster.GossipedLeader, Voters: n.roster.VotersOf, Votes: n.roster.Votes,
-		Seamless: n.isSeamless, RTT: n.mesh.CallRTT,
+		Seamless: n.isSeamless, RTT: n.mesh.CallRTT, CutOff: reach.CutOff,
 	})
 	if n.archive, err = archive.Open(&n.cfg, n.now); err != nil {
 		return err

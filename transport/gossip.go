@@ -54,10 +54,17 @@ type Gossip struct {
 	senders map[string]*gossipSender
 	heard   map[string]time.Time // when each node was last heard from
 	names   map[string]string    // see SetHostName
+	inbound map[string]inboundGossip
 	closed  bool
 }
 
 var _ memberlist.NodeAwareTransport = (*Gossip)(nil)
+
+// inboundGossip describes the connections that one node has dialed.
+type inboundGossip struct {
+	open   int
+	closed time.Time
+}
 
 type gossipSender struct {
 	addr  string
@@ -87,6 +94,7 @@ func NewGossip(cfg GossipConfig) (*Gossip, error) {
 		cfg: cfg, advertise: advertise,
 		packets: make(chan *memberlist.Packet, 256), streams: make(chan net.Conn),
 		senders: map[string]*gossipSender{}, heard: map[string]time.Time{}, names: map[string]string{},
+		inbound: map[string]inboundGossip{},
 	}
 	g.ctx, g.cancel = context.WithCancel(context.Background())
 	g.cache = newConnCache(func(ctx context.Context, key connKey) (*Conn, error) {
@@ -116,6 +124,26 @@ func (g *Gossip) Heard(node string) time.Time {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.heard[node]
+}
+
+// Inbound reports whether a node has a gossip connection to this one, and when one last ended. A
+// live node keeps its connection open, and a silent connection ends after MeshIdleTimeout.
+func (g *Gossip) Inbound(node string) (open bool, closed time.Time) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return g.inbound[node].open > 0, g.inbound[node].closed
+}
+
+// noteInbound counts a node's connection until the returned function is called.
+func (g *Gossip) noteInbound(node string) (ended func()) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.inbound[node] = inboundGossip{g.inbound[node].open + 1, g.inbound[node].closed}
+	return func() {
+		g.mu.Lock()
+		defer g.mu.Unlock()
+		g.inbound[node] = inboundGossip{g.inbound[node].open - 1, time.Now()}
+	}
 }
 
 // RTT returns the round trip to a mesh address, or 0 if it has no open connection that knows it.
@@ -267,6 +295,7 @@ func (g *Gossip) DialAddressTimeout(addr memberlist.Address, timeout time.Durati
 
 // serve passes a peer's packets and streams on to memberlist.
 func (g *Gossip) serve(ctx context.Context, conn *Conn) {
+	defer g.noteInbound(conn.Peer().Node)()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(g.ctx, cancel)()

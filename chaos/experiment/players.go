@@ -37,12 +37,9 @@ func (r *run) startPlayers(ctx context.Context) <-chan error {
 		return done
 	}
 	cfg, l := r.workload(group, seats, r.game()), r.cfg.Scenario.Load
-	areas := splitByArea(r.cfg.Scenario, cfg, r.shardOfSeat)
-	for _, area := range areas {
-		defer r.startBanking(ctx, area)
-	}
+	defer r.startBanking(ctx, cfg)
 	if !l.OwnClients {
-		go func() { done <- playAll(ctx, areas) }()
+		go func() { done <- usual(ctx, cfg) }()
 		return done
 	}
 	arrived := make(chan struct{})
@@ -77,7 +74,11 @@ func (r *run) openBrand(ctx context.Context, group uint64, keeper *casino) ([]lo
 	open := func(batch, size int) ([]load.Seat, error) {
 		return r.openWallets(ctx, fmt.Sprintf("%d-%d", group, batch), size, openAtOnce, keeper)
 	}
-	seats, err := coverage.Choose(s.Load.Players, s.Target.Shards, open, r.shardOfSeat)
+	seats, err := coverage.Choose(s.Load.Players, s.Target.Shards, open, func(seat load.Seat) uint32 {
+		value, _ := r.walletShards.Load(seat.Wallet)
+		shard, _ := value.(uint32)
+		return shard
+	})
 	if err == nil && s.Load.Jackpots {
 		err = r.offerJackpots(ctx, seats, keeper != nil)
 	}
@@ -85,12 +86,6 @@ func (r *run) openBrand(ctx context.Context, group uint64, keeper *casino) ([]lo
 		r.startLaunches(ctx, seats)
 	}
 	return seats, err
-}
-
-func (r *run) shardOfSeat(seat load.Seat) uint32 {
-	value, _ := r.walletShards.Load(seat.Wallet)
-	shard, _ := value.(uint32)
-	return shard
 }
 
 // openWallets opens and funds wallets. The label makes their players' names unique.

@@ -66,8 +66,7 @@ type Load struct {
 	Players int      `yaml:"players"` // default 8
 	Think   Duration `yaml:"think"`   // time between two steps of a player; default 50ms
 	// Region is the players' region. Their latency to other regions follows rtt. If
-	// empty, the players are close to every node. With areas, those who share a client then use
-	// only the nodes of their wallet's area.
+	// empty, the players are close to every node.
 	Region string `yaml:"region"`
 	// Game is the game to play. If empty, the runner chooses.
 	Game string `yaml:"game"`

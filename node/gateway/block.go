@@ -122,6 +122,10 @@ func (o blocker) order(ctx context.Context, player string, allowUnknown bool, or
 		order.Number, order.Copy = decided.GetBlocksNumber(), decided.GetBlocks()
 	}
 	wallets, err := o.spread(ctx, player, order)
+	if d := api.DetailOf(err); d.GetEffect() == edgereelv1.Effect_EFFECT_NOT_APPLIED_RETRYABLE || isRedirect(err) {
+		// The wallets' nodes could not repeat the whole call, so they are not named.
+		err = api.Refuse("shards_left", "the order about player %q is stored, but has not reached every wallet (%s)", player, d.GetCode())
+	}
 	return &edgereelv1.BlockPlayerResponse{Wallets: wallets, Blocks: activeBlocks(decided)}, err
 }
 

@@ -117,10 +117,13 @@ func partialFailure(what string, shards []router.Shard, errs []error) error {
 	switch {
 	case refused == nil:
 		return nil
-	case len(done) == 0 && effect != edgereelv1.Effect_EFFECT_UNKNOWN:
+	case len(done) == 0 && (effect != edgereelv1.Effect_EFFECT_UNKNOWN || isRedirect(refused)):
 		return refused
 	case len(done) == 0:
 		done = []string{"none for sure"}
 	}
 	return api.Refuse("shards_left", "%s is switched in shards: %s; left: %s", what, strings.Join(done, ", "), strings.Join(left, ", "))
 }
+
+// isRedirect reports whether an error names the nodes that can serve the call.
+func isRedirect(err error) bool { return len(api.DetailOf(err).GetNodes()) > 0 }

@@ -58,6 +58,9 @@ func (g *Gateway) readDirectory(ctx context.Context, shard router.Shard, req *ed
 		if err == nil || api.DetailOf(err).GetCode() == "unknown_procedure" { // the leader is not upgraded yet
 			return res, nil
 		}
+		if isRedirect(err) {
+			return nil, err
+		}
 		return nil, api.Refuse("unavailable", "the player directory in shard %d did not respond", shard.ID)
 	}
 	if fresh == anyReplica || g.callAsOperator(ctx, shard, req, res) != nil {

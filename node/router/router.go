@@ -4,10 +4,11 @@
 // While the shard has no leader or is changing leaders, the router retries the same
 // request until it times out. If any attempt may have taken effect, the call's effect
 // stays unknown until the shard returns a definite result for its idempotency key.
+// A node that is cut off from the shard's area does not wait, and names the shard's voters.
 //
 // # Concurrency
 //
-// A Router is safe for concurrent use and starts no goroutines.
+// A Router is safe for concurrent use and needs no Close.
 package router
 
 import (
@@ -85,6 +86,8 @@ type Config struct {
 	Seamless func(operator string) bool
 	// RTT returns the round trip to a node, if it is known. It may be nil.
 	RTT func(node string) (time.Duration, bool)
+	// CutOff returns a shard's area and voters if this node is cut off from that area. It may be nil.
+	CutOff func(shard uint32) (area string, voters []string)
 }
 
 // Router routes calls. The mutex guards shards.
@@ -181,6 +184,9 @@ func (r *Router) Call(ctx context.Context, shard Shard, procedure string, call l
 	hint, retry := "", backoff{router: r, shard: shard.ID, pause: firstPause}
 	defer retry.end(ctx)
 	for {
+		if err := r.redirect(shard.ID, unknown != nil); err != nil {
+			return err
+		}
 		node, local, leaderCtx := r.target(shard, hint, &search)
 		err := r.attempt(ctx, node, local, leaderCtx, r.timeoutOf(shard, procedure, unknown != nil), shard, procedure, call, res)
 		if search.used() {
@@ -276,6 +282,9 @@ func (r *Router) attempt(ctx context.Context, node string, local Local, leaderCt
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	defer context.AfterFunc(leaderCtx, cancel)()
+	if local == nil && r.cfg.CutOff != nil {
+		defer r.cancelWhenCutOff(ctx, shard.ID, cancel)()
+	}
 	return r.forward(ctx, node, shard, procedure, call, res)
 }
 

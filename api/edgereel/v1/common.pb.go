@@ -100,7 +100,9 @@ type ErrorDetail struct {
 	Limit string `protobuf:"bytes,5,opt,name=limit,proto3" json:"limit,omitempty"`
 	// When the limit or block stops refusing this request, in milliseconds since 1970. It
 	// is 0 if waiting does not help.
-	ResumeAtMs    int64 `protobuf:"varint,6,opt,name=resume_at_ms,json=resumeAtMs,proto3" json:"resume_at_ms,omitempty"`
+	ResumeAtMs int64 `protobuf:"varint,6,opt,name=resume_at_ms,json=resumeAtMs,proto3" json:"resume_at_ms,omitempty"`
+	// The nodes at which to retry, if this node is cut off from the area that holds the data.
+	Nodes         []string `protobuf:"bytes,7,rep,name=nodes,proto3" json:"nodes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -175,6 +177,13 @@ func (x *ErrorDetail) GetResumeAtMs() int64 {
 		return x.ResumeAtMs
 	}
 	return 0
+}
+
+func (x *ErrorDetail) GetNodes() []string {
+	if x != nil {
+		return x.Nodes
+	}
+	return nil
 }
 
 // Position locates an operation in the ledger. Responses include it so that a history
@@ -1193,7 +1202,7 @@ var File_edgereel_v1_common_proto protoreflect.FileDescriptor
 
 const file_edgereel_v1_common_proto_rawDesc = "" +
 	"\n" +
-	"\x18edgereel/v1/common.proto\x12\vedgereel.v1\x1a\x19edgereel/v1/jackpot.proto\"\xc0\x01\n" +
+	"\x18edgereel/v1/common.proto\x12\vedgereel.v1\x1a\x19edgereel/v1/jackpot.proto\"\xd6\x01\n" +
 	"\vErrorDetail\x12+\n" +
 	"\x06effect\x18\x01 \x01(\x0e2\x13.edgereel.v1.EffectR\x06effect\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\tR\x04code\x12\x12\n" +
@@ -1201,7 +1210,8 @@ const file_edgereel_v1_common_proto_rawDesc = "" +
 	"\x0eretry_after_ms\x18\x04 \x01(\x03R\fretryAfterMs\x12\x14\n" +
 	"\x05limit\x18\x05 \x01(\tR\x05limit\x12 \n" +
 	"\fresume_at_ms\x18\x06 \x01(\x03R\n" +
-	"resumeAtMs\"\xec\x01\n" +
+	"resumeAtMs\x12\x14\n" +
+	"\x05nodes\x18\a \x03(\tR\x05nodes\"\xec\x01\n" +
 	"\bPosition\x12\x14\n" +
 	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\rR\x05epoch\x12\x1b\n" +

@@ -43,6 +43,8 @@ type Relay struct {
 	Voters func() []string
 	// Holders returns the other voters of a shard, nearest first.
 	Holders func(shard uint32) (voters []string, exists bool)
+	// Redirect returns an error if this node is cut off from a shard's area. It may be nil.
+	Redirect func(shard uint32) error
 	// NewID returns a random identifier.
 	NewID func() (string, error)
 	Log   *slog.Logger

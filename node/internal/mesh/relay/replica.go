@@ -29,5 +29,10 @@ func (r *Relay) CallReplica(ctx context.Context, head *edgereelv1.Forwarded, req
 	if !exists {
 		return false, nil
 	}
+	if r.Redirect != nil {
+		if err := r.Redirect(head.GetShard()); err != nil {
+			return true, err
+		}
+	}
 	return r.callAny(ctx, voters, api.Refuse("unreachable", "this node reaches no voter of shard %d", head.GetShard()), head, request, send)
 }

@@ -40,8 +40,8 @@ const tooFastWaitMS = 500;
  */
 export async function call<T>(nodes: Nodes, request: Call<T>, signal: AbortSignal): Promise<Result<T>> {
   const order = nodes.order(request.inRound);
-  const turns = nodes.connected(request.inRound);
-  const nextUnconnected = () => order.slice(turns.length, turns.length + 1);
+  let turns = nodes.connected(request.inRound);
+  const nextUnconnected = () => order.filter((node) => !turns.includes(node)).slice(0, 1);
   const beganMS = performance.now();
   const waiting = new Map<Ranked, Promise<[Ranked, Result<T>]>>();
   const failedWith = new Map<Ranked, string>();
@@ -131,7 +131,13 @@ export async function call<T>(nodes: Nodes, request: Call<T>, signal: AbortSigna
     }
     // Only a node that cannot serve the player or keeps failing is a reason to connect to another one.
     const keepsFailing = ageMS > attemptLimitMS && !tooFast && !busyCodes.includes(result.code);
-    if (elsewhereCodes.includes(result.code) || keepsFailing) {
+    const named = order.filter((node) => result.nodes?.includes(node.name) && !failedWith.has(node));
+    if (named[0]) {
+      // The node is cut off from the wallet's area. The other nodes outside it count as failed too, so that later
+      // calls start there until a probe succeeds.
+      turns = named;
+      for (const other of order) if (!turns.includes(other)) failedWith.set(other, result.code);
+    } else if (elsewhereCodes.includes(result.code) || keepsFailing) {
       turns.splice(turns.indexOf(node), 0, ...nextUnconnected());
     }
     // After a rejection, send no more attempts, but wait for the responses to those in flight.

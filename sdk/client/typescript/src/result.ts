@@ -19,6 +19,8 @@ interface Reason {
   readonly limit?: string;
   /** When a limit or block ends, in milliseconds since 1970. It is absent if waiting does not help. */
   readonly resumeAtMS?: number;
+  /** The nodes that hold the wallet, if the node that responded is cut off from their area. */
+  readonly nodes?: readonly string[];
 }
 
 /** No money has moved. With "not_applied_retryable" the same call may succeed later. */

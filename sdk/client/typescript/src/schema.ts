@@ -435,6 +435,7 @@ export interface ErrorDetail {
   readonly retryAfterMs: bigint;
   readonly limit: string;
   readonly resumeAtMs: bigint;
+  readonly nodes: string[];
 }
 
 export interface ForwardedError {
@@ -864,6 +865,7 @@ export const fields: Record<string, Record<string, string>> = {
     retryAfterMs: "bigint",
     limit: "string",
     resumeAtMs: "bigint",
+    nodes: "string[]",
   },
   ForwardedError: {
     status: "string",

@@ -126,3 +126,22 @@ for (const code of ["draining", "not_here", "unavailable"]) {
     assert.match(await attempts(only("b")), /b@0$/);
   });
 }
+
+for (const [code, effect] of [
+  ["not_here", "not_applied_retryable"],
+  ["unresolved", "unknown"],
+]) {
+  test(`${code} leads straight to the nodes that it names, where later calls start`, async (t) => {
+    const attempts = caller(t);
+    const cutOff = (name) => ("cC".includes(name) ? ok : { code, effect, nodes: ["c", "C", "unlisted"] });
+    assert.equal(await attempts(cutOff), "a@0 c@0");
+    assert.equal(await attempts(cutOff), "c@0");
+  });
+}
+
+test("a call goes on if the named nodes are unreachable or unknown", async (t) => {
+  const attempts = caller(t);
+  const redirect = (nodes) => ({ ...busy, code: "not_here", nodes });
+  assert.match(await attempts((name) => ({ a: redirect(["unlisted"]) })[name] ?? ok), /^a@0 b@0$/);
+  assert.match(await attempts((name) => ({ b: redirect(["C"]), C: lost })[name] ?? ok), /^b@0 C@\d+ b@\d+ [^bC]@\d+$/);
+});
