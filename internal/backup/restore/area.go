@@ -143,7 +143,7 @@ func (a *AreaJob) build(ctx context.Context, staging staging) (_ *Result, err er
 	j := a.job
 	r := &run{Job: j, area: a, plan: a.Plan(), folder: provision.Folder(filepath.Join(staging.dir, clusterDir)), workDir: staging.dir}
 	r.leastEpoch = j.relatives.tree.AreaEpoch(a.cfg.Cluster) + 1
-	phases := []func(context.Context) error{r.load, r.loadHealthy, r.addSurvivors, r.openDirectory, r.referToHistory, r.loadBlobs, r.loadRoots, r.carryForward}
+	phases := []func(context.Context) error{r.checkContinuable, r.load, r.loadHealthy, r.addSurvivors, r.openDirectory, r.referToHistory, r.loadBlobs, r.loadRoots, r.carryForward}
 	if a.epoch != 0 {
 		r.leastEpoch = a.epoch
 		phases = append(phases, r.checkNewest, r.writeSnapshots, r.joinVoters, r.fillVoters, r.finishVoters)
@@ -216,6 +216,26 @@ func (a *AreaJob) record(ctx context.Context, epoch uint32) error {
 		return fmt.Errorf("record the takeover: %w; allow writes to %s in the target, and repeat the command", err, lineage.Prefix)
 	}
 	a.epoch = epoch
+	return nil
+}
+
+// checkContinuable refuses a backup that has gone on past a gap, but cannot be restored beyond it yet.
+// The new voters would lack its end, and take no writes (PROTOCOL 46).
+func (r *run) checkContinuable(ctx context.Context) error {
+	for _, shard := range r.area.shards() {
+		chain, found := r.newest.chains[shard]
+		if !found {
+			continue
+		}
+		head, err := r.newest.Head(ctx, shard)
+		if err != nil {
+			return err
+		}
+		if head.Since > chain.End.Index {
+			return fmt.Errorf("the backup of shard %d lacks the snapshot after its gap at %s: if most of the area's disks survive, start them until `edgereel backup now` finishes; otherwise restore the whole cluster",
+				shard, TimeText(chain.End.RestorePointMS))
+		}
+	}
 	return nil
 }
 
