@@ -142,10 +142,8 @@ func (a *AreaJob) build(ctx context.Context, staging staging) (_ *Result, err er
 	}
 	j := a.job
 	r := &run{Job: j, area: a, plan: a.Plan(), folder: provision.Folder(filepath.Join(staging.dir, clusterDir)), workDir: staging.dir}
-	r.leastEpoch = j.relatives.tree.AreaEpoch(a.cfg.Cluster) + 1
 	phases := []func(context.Context) error{r.checkContinuable, r.load, r.loadHealthy, r.addSurvivors, r.openDirectory, r.referToHistory, r.loadBlobs, r.loadRoots, r.carryForward}
 	if a.epoch != 0 {
-		r.leastEpoch = a.epoch
 		phases = append(phases, r.checkNewest, r.writeSnapshots, r.joinVoters, r.fillVoters, r.finishVoters)
 	}
 	if err := durable.MakeDirs(string(r.folder)); err != nil {
@@ -248,6 +246,15 @@ func (r *run) checkNewest(ctx context.Context) error {
 		return errors.New("another restore has run meanwhile")
 	}
 	return nil
+}
+
+// leastEpoch is above those of the restored areas. Such an epoch may be missing from the backup of
+// its own shards, while others have its block numbers, and profiles that resume its outboxes.
+func (r *run) leastEpoch() uint32 {
+	if r.area != nil && r.area.epoch != 0 {
+		return r.area.epoch
+	}
+	return r.relatives.tree.AreaEpoch(r.cfg.Cluster) + 1
 }
 
 // restores reports whether the run writes a shard.

@@ -107,7 +107,7 @@ func (r *run) oweClaimed(s *shard, claims []claim) map[wallet.ID]bool {
 func (r *run) foreignOperators(s *shard) map[string]bool {
 	foreign := map[string]bool{}
 	for _, profile := range s.newest.OperatorProfiles() {
-		foreign[profile.Operator] = profile.Area() != nil && profile.Area().Name != r.cfg.Area
+		foreign[profile.Operator] = profile.Area() != nil && !slices.ContainsFunc(profile.Area().Shards, r.restores)
 	}
 	return foreign
 }

@@ -48,3 +48,17 @@ func TestShareLimits_ALostLossLimitStaysInForce(t *testing.T) {
 		})
 	}
 }
+
+// A whole restore keeps a brand's directory shards, but can put them into an area of another name.
+func TestForeignOperators_GoByTheirDirectoryShards(t *testing.T) {
+	brand := func(name, area string, shards ...uint32) wallet.Op {
+		return &wallet.Operator{Operator: name, Settings: &wallet.OperatorSettings{Revision: 1, Area: &wallet.OperatorArea{Name: area, Shards: shards}}}
+	}
+	s := shardWith(t, wallet.Version, brand("moved", "us", 4, 5), brand("healthy", "eu", 1, 2))
+	s.newest = s.state.Shard
+	r := testRun()
+	r.cfg.Area, r.area = "americas", &AreaJob{areaPlan: areaPlan{shardVoters: map[uint32][]string{4: {"a"}, 5: {"a"}}}}
+	if foreign := r.foreignOperators(s); foreign["moved"] || foreign["acme"] || !foreign["healthy"] {
+		t.Errorf("got %v", foreign)
+	}
+}

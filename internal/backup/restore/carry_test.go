@@ -8,6 +8,7 @@ import (
 
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/internal/backup"
+	"github.com/edgereel/edgereel/internal/backup/lineage"
 	"github.com/edgereel/edgereel/internal/cluster/provision"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/wallet"
@@ -195,5 +196,19 @@ func TestTighten_BringsNoErasedReasonBack(t *testing.T) {
 	merged.tighten(of(9, original))
 	if got := merged.players[wallet.Hash{1}].Records; !slices.Equal(got, wallet.BlockRecords{erased}) {
 		t.Errorf("the player has %+v", got)
+	}
+}
+
+// The area's epoch never reached its backup. Other shards can still have block numbers from it, and
+// a profile that resumes its outboxes.
+func TestStartEpoch_FollowsThatOfARestoredArea(t *testing.T) {
+	r, s := testRun(), shardWith(t, wallet.Version)
+	r.shards, s.newest, r.cfg.Cluster = []*shard{s}, s.state.Shard, "old"
+	r.relatives.tree = lineage.Tree{}.With(lineage.Tree{}.DeclareArea(lineage.AreaTakeover{Cluster: "old", Name: "us", Epoch: 3, Shards: []uint32{1}}, 0))
+	if err := r.startEpoch(t.Context(), &newestBlocks{epoch: 1, version: wallet.Version}); err != nil {
+		t.Fatal(err)
+	}
+	if epoch := s.state.Shard.Head().Epoch; epoch != 4 {
+		t.Errorf("the new cluster is in epoch %d, want 4", epoch)
 	}
 }

@@ -45,10 +45,9 @@ type run struct {
 	relatedErasures map[string][]wallet.ID
 
 	// area is nil unless one area is restored. shards then has only that area's, and healthy the others.
-	area       *AreaJob
-	healthy    []*shard
-	leastEpoch uint32
-	owed       shardsettings.OwedBlocks
+	area    *AreaJob
+	healthy []*shard
+	owed    shardsettings.OwedBlocks
 	// trustRecords holds the trust record after each of the area's joins.
 	trustRecords [][]byte
 }
