@@ -149,6 +149,7 @@ func (b *backupRestore) printAreaResult(out io.Writer, r *restoreReport, plan pr
 	if lost := r.Restored.LostLimits; len(lost) > 0 {
 		fmt.Fprintf(table, "  - These wallets have lost the amount of a loss limit, which is now one minor unit: %s. Have the operators set it again; the increase takes 24 hours.\n", strings.Join(lost, ", "))
 	}
+	fmt.Fprintln(table, "  - Jackpots keep running. If a brand has any, check for lost prizes once the nodes run: docs/reference/restore.md#one-area")
 	if frozen > 0 {
 		fmt.Fprintf(table, "  - Resolve the frozen rounds (%d): edgereel round list\n", frozen)
 	}
