@@ -224,6 +224,7 @@ func (n *Node) startCanary() error {
 func (n *Node) distribution() catalog.Distribution {
 	return catalog.Distribution{
 		Config: &n.cfg, Replicas: n.replicas, Roster: n.roster, Peers: n.peers, Releases: n.releases, Blobs: n.blobs, Now: n.now,
+		Placement:       n.placement.Now,
 		TablesActivated: func() bool { return n.registry.State().KeepsAlarms() }, // both came with the same rules
 	}
 }

@@ -404,3 +404,56 @@ test("each text comes from the first file that has it, with that file's plural r
   assert.equal(t("jackpotTier", { tier: "Mini" }), "\u200f\u2068Mini\u2069 جائزة");
   assert.equal(t("won", { win: "5 €" }), "Won 5 €");
 });
+
+test("the console says which area is cut off, what needs each, and whose backup is behind", async () => {
+  const { areasOf } = await load("console/areas");
+  const { whyFenced } = await load("console/backup");
+  const names = ["eu1", "eu2", "eu3", "us1", "us2", "us3"];
+  const statuses = (cut) =>
+    names.map((node) => {
+      const area = node.slice(0, 2);
+      const isHidden = (other) => cut && !other.startsWith(area);
+      return {
+        node,
+        members: names.map((n) => {
+          return { node: n, region: n, area: n.slice(0, 2), roles: ["voter"], state: isHidden(n) ? "dead" : "alive" };
+        }),
+        shards: [{ shard: area === "eu" ? 1 : 2, homeRegion: node, voters: names.filter((n) => n.startsWith(area)) }],
+        registry: { voters: ["eu1", "eu2", "us1"], leader: isHidden("eu1") ? "" : "eu1", registrySeq: "1" },
+        areas: [
+          { area: "eu", shards: [1] },
+          { area: "us", shards: [2] },
+        ],
+        directories: [
+          { shards: [1, 2], brands: ["old"] },
+          { shards: [2], brands: ["nova"] },
+        ],
+      };
+    });
+  const backup = (usPointMS, more) => {
+    const groups = [900_000, usPointMS].map((ms, i) => ({ group: i + 1, restorePointMs: String(ms) }));
+    return [{ configured: true, nowMs: "900000", groups, ...more }];
+  };
+  const shown = (...answers) =>
+    areasOf(...answers).map((a) => `${a.area} ${a.state}, stops [${a.alsoStops}] ${a.brands}, ${a.backup[1]}`);
+  assert.deepEqual(shown(statuses(false), backup(890_000)), [
+    "eu connected, stops [0] old, current",
+    "us connected, stops [] nova,old, current",
+  ]);
+  assert.deepEqual(shown(statuses(true), backup(300_000)), [
+    "eu connected, stops [0] old, current",
+    "us cut off, stops [] nova,old, stale (10 min)",
+  ]);
+  assert.equal(shown(statuses(true).slice(0, 3), [])[1], "us unreachable, stops [] nova,old, unknown");
+  const older = statuses(false).map((status) => ({ ...status, areas: undefined, directories: undefined }));
+  assert.equal(shown(older, [{ configured: false }])[1], "us connected, stops [] undefined, none");
+
+  const behind = backup(890_000, { behind: "shard 2 lacks entries", behindAreas: ["us"] });
+  assert.deepEqual(
+    areasOf(statuses(false), behind).map((a) => a.backup[1]),
+    ["current", "ahead of the area"],
+  );
+  assert.match(whyFenced(behind), /^Area us refuses writes/);
+  assert.match(whyFenced([...behind, { behind: "the registry lacks entries" }]), /^The cluster refuses writes/);
+  assert.equal(whyFenced(backup(890_000)), "");
+});

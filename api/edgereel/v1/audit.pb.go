@@ -1660,7 +1660,10 @@ type StatusResponse struct {
 	// That rule if it is 3 or later, and otherwise 0.
 	LaterCapRule uint32 `protobuf:"varint,36,opt,name=later_cap_rule,json=laterCapRule,proto3" json:"later_cap_rule,omitempty"`
 	// The URL at which this node serves browsers. Empty if it serves none, or runs v0.7.0 or older.
-	BrowserUrl    string `protobuf:"bytes,45,opt,name=browser_url,json=browserUrl,proto3" json:"browser_url,omitempty"`
+	BrowserUrl string `protobuf:"bytes,45,opt,name=browser_url,json=browserUrl,proto3" json:"browser_url,omitempty"`
+	// Both are empty if the cluster has no areas, or the node runs v0.7.0 or older.
+	Areas         []*AreaShards      `protobuf:"bytes,55,rep,name=areas,proto3" json:"areas,omitempty"`
+	Directories   []*PlayerDirectory `protobuf:"bytes,56,rep,name=directories,proto3" json:"directories,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1842,6 +1845,20 @@ func (x *StatusResponse) GetBrowserUrl() string {
 	return ""
 }
 
+func (x *StatusResponse) GetAreas() []*AreaShards {
+	if x != nil {
+		return x.Areas
+	}
+	return nil
+}
+
+func (x *StatusResponse) GetDirectories() []*PlayerDirectory {
+	if x != nil {
+		return x.Directories
+	}
+	return nil
+}
+
 // NodeDigests identifies what a node runs. Each digest is a SHA-256 in hexadecimal.
 type NodeDigests struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1914,6 +1931,113 @@ func (x *NodeDigests) GetOccasion() string {
 	return ""
 }
 
+// AreaShards lists the shards whose home is in an area.
+type AreaShards struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Area          string                 `protobuf:"bytes,1,opt,name=area,proto3" json:"area,omitempty"`
+	Shards        []uint32               `protobuf:"varint,2,rep,packed,name=shards,proto3" json:"shards,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AreaShards) Reset() {
+	*x = AreaShards{}
+	mi := &file_edgereel_v1_audit_proto_msgTypes[28]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AreaShards) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AreaShards) ProtoMessage() {}
+
+func (x *AreaShards) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_audit_proto_msgTypes[28]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AreaShards.ProtoReflect.Descriptor instead.
+func (*AreaShards) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{28}
+}
+
+func (x *AreaShards) GetArea() string {
+	if x != nil {
+		return x.Area
+	}
+	return ""
+}
+
+func (x *AreaShards) GetShards() []uint32 {
+	if x != nil {
+		return x.Shards
+	}
+	return nil
+}
+
+// PlayerDirectory lists the shards that the launches, new wallets and blocks of some brands need.
+type PlayerDirectory struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Shards []uint32               `protobuf:"varint,1,rep,packed,name=shards,proto3" json:"shards,omitempty"`
+	// An auditor of one brand sees only that brand.
+	Brands        []string `protobuf:"bytes,2,rep,name=brands,proto3" json:"brands,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PlayerDirectory) Reset() {
+	*x = PlayerDirectory{}
+	mi := &file_edgereel_v1_audit_proto_msgTypes[29]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PlayerDirectory) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PlayerDirectory) ProtoMessage() {}
+
+func (x *PlayerDirectory) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_audit_proto_msgTypes[29]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PlayerDirectory.ProtoReflect.Descriptor instead.
+func (*PlayerDirectory) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{29}
+}
+
+func (x *PlayerDirectory) GetShards() []uint32 {
+	if x != nil {
+		return x.Shards
+	}
+	return nil
+}
+
+func (x *PlayerDirectory) GetBrands() []string {
+	if x != nil {
+		return x.Brands
+	}
+	return nil
+}
+
 // GroupHealth is a leader's verdict on its shard or on the release registry.
 type GroupHealth struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
@@ -1929,7 +2053,7 @@ type GroupHealth struct {
 
 func (x *GroupHealth) Reset() {
 	*x = GroupHealth{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[28]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1941,7 +2065,7 @@ func (x *GroupHealth) String() string {
 func (*GroupHealth) ProtoMessage() {}
 
 func (x *GroupHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[28]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1954,7 +2078,7 @@ func (x *GroupHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupHealth.ProtoReflect.Descriptor instead.
 func (*GroupHealth) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{28}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *GroupHealth) GetVoters() []*VoterHealth {
@@ -2004,7 +2128,7 @@ type VoterHealth struct {
 
 func (x *VoterHealth) Reset() {
 	*x = VoterHealth{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[29]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2016,7 +2140,7 @@ func (x *VoterHealth) String() string {
 func (*VoterHealth) ProtoMessage() {}
 
 func (x *VoterHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[29]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2029,7 +2153,7 @@ func (x *VoterHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VoterHealth.ProtoReflect.Descriptor instead.
 func (*VoterHealth) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{29}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *VoterHealth) GetNode() string {
@@ -2093,7 +2217,7 @@ type CatchUp struct {
 
 func (x *CatchUp) Reset() {
 	*x = CatchUp{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[30]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2105,7 +2229,7 @@ func (x *CatchUp) String() string {
 func (*CatchUp) ProtoMessage() {}
 
 func (x *CatchUp) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[30]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2118,7 +2242,7 @@ func (x *CatchUp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CatchUp.ProtoReflect.Descriptor instead.
 func (*CatchUp) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{30}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *CatchUp) GetBehindEntries() uint64 {
@@ -2182,7 +2306,7 @@ type MeshLink struct {
 
 func (x *MeshLink) Reset() {
 	*x = MeshLink{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[31]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2194,7 +2318,7 @@ func (x *MeshLink) String() string {
 func (*MeshLink) ProtoMessage() {}
 
 func (x *MeshLink) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[31]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2207,7 +2331,7 @@ func (x *MeshLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeshLink.ProtoReflect.Descriptor instead.
 func (*MeshLink) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{31}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *MeshLink) GetPeer() string {
@@ -2268,7 +2392,7 @@ type ModuleStatus struct {
 
 func (x *ModuleStatus) Reset() {
 	*x = ModuleStatus{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[32]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2280,7 +2404,7 @@ func (x *ModuleStatus) String() string {
 func (*ModuleStatus) ProtoMessage() {}
 
 func (x *ModuleStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[32]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2293,7 +2417,7 @@ func (x *ModuleStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModuleStatus.ProtoReflect.Descriptor instead.
 func (*ModuleStatus) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{32}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ModuleStatus) GetDigest() string {
@@ -2339,7 +2463,7 @@ type RegistryStatus struct {
 
 func (x *RegistryStatus) Reset() {
 	*x = RegistryStatus{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[33]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2351,7 +2475,7 @@ func (x *RegistryStatus) String() string {
 func (*RegistryStatus) ProtoMessage() {}
 
 func (x *RegistryStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[33]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2364,7 +2488,7 @@ func (x *RegistryStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegistryStatus.ProtoReflect.Descriptor instead.
 func (*RegistryStatus) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{33}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *RegistryStatus) GetVoters() []string {
@@ -2422,7 +2546,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[34]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2434,7 +2558,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[34]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2447,7 +2571,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{34}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Member) GetNode() string {
@@ -2566,7 +2690,7 @@ type ShardStatus struct {
 
 func (x *ShardStatus) Reset() {
 	*x = ShardStatus{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[35]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2578,7 +2702,7 @@ func (x *ShardStatus) String() string {
 func (*ShardStatus) ProtoMessage() {}
 
 func (x *ShardStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[35]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2591,7 +2715,7 @@ func (x *ShardStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShardStatus.ProtoReflect.Descriptor instead.
 func (*ShardStatus) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{35}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ShardStatus) GetShard() uint32 {
@@ -2713,7 +2837,7 @@ type ShardLoad struct {
 
 func (x *ShardLoad) Reset() {
 	*x = ShardLoad{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[36]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2725,7 +2849,7 @@ func (x *ShardLoad) String() string {
 func (*ShardLoad) ProtoMessage() {}
 
 func (x *ShardLoad) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[36]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2738,7 +2862,7 @@ func (x *ShardLoad) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShardLoad.ProtoReflect.Descriptor instead.
 func (*ShardLoad) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{36}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ShardLoad) GetOperationsPerSecond() uint32 {
@@ -2887,7 +3011,7 @@ const file_edgereel_v1_audit_proto_rawDesc = "" +
 	"\x04node\x18\x01 \x01(\tR\x04node\"\x0f\n" +
 	"\rDrainResponse\"2\n" +
 	"\rStatusRequest\x12!\n" +
-	"\fwith_metrics\x18\x01 \x01(\bR\vwithMetrics\"\x84\x06\n" +
+	"\fwith_metrics\x18\x01 \x01(\bR\vwithMetrics\"\xf3\x06\n" +
 	"\x0eStatusResponse\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x16\n" +
@@ -2911,12 +3035,21 @@ const file_edgereel_v1_audit_proto_rawDesc = "" +
 	"\bcap_rule\x18  \x01(\rR\acapRule\x12$\n" +
 	"\x0elater_cap_rule\x18$ \x01(\rR\flaterCapRule\x12\x1f\n" +
 	"\vbrowser_url\x18- \x01(\tR\n" +
-	"browserUrl\"\x83\x01\n" +
+	"browserUrl\x12-\n" +
+	"\x05areas\x187 \x03(\v2\x17.edgereel.v1.AreaShardsR\x05areas\x12>\n" +
+	"\vdirectories\x188 \x03(\v2\x1c.edgereel.v1.PlayerDirectoryR\vdirectories\"\x83\x01\n" +
 	"\vNodeDigests\x12\x16\n" +
 	"\x06binary\x18\x01 \x01(\tR\x06binary\x12\x1a\n" +
 	"\bsettings\x18\x02 \x01(\tR\bsettings\x12$\n" +
 	"\x0emeasured_at_ms\x18\x03 \x01(\x03R\fmeasuredAtMs\x12\x1a\n" +
-	"\boccasion\x18\x04 \x01(\tR\boccasion\"\xb6\x01\n" +
+	"\boccasion\x18\x04 \x01(\tR\boccasion\"8\n" +
+	"\n" +
+	"AreaShards\x12\x12\n" +
+	"\x04area\x18\x01 \x01(\tR\x04area\x12\x16\n" +
+	"\x06shards\x18\x02 \x03(\rR\x06shards\"A\n" +
+	"\x0fPlayerDirectory\x12\x16\n" +
+	"\x06shards\x18\x01 \x03(\rR\x06shards\x12\x16\n" +
+	"\x06brands\x18\x02 \x03(\tR\x06brands\"\xb6\x01\n" +
 	"\vGroupHealth\x120\n" +
 	"\x06voters\x18\x01 \x03(\v2\x18.edgereel.v1.VoterHealthR\x06voters\x12+\n" +
 	"\x11failure_tolerance\x18\x02 \x01(\rR\x10failureTolerance\x12!\n" +
@@ -3019,7 +3152,7 @@ func file_edgereel_v1_audit_proto_rawDescGZIP() []byte {
 	return file_edgereel_v1_audit_proto_rawDescData
 }
 
-var file_edgereel_v1_audit_proto_msgTypes = make([]protoimpl.MessageInfo, 37)
+var file_edgereel_v1_audit_proto_msgTypes = make([]protoimpl.MessageInfo, 39)
 var file_edgereel_v1_audit_proto_goTypes = []any{
 	(*GetShardsRequest)(nil),      // 0: edgereel.v1.GetShardsRequest
 	(*GetShardsResponse)(nil),     // 1: edgereel.v1.GetShardsResponse
@@ -3049,68 +3182,72 @@ var file_edgereel_v1_audit_proto_goTypes = []any{
 	(*StatusRequest)(nil),         // 25: edgereel.v1.StatusRequest
 	(*StatusResponse)(nil),        // 26: edgereel.v1.StatusResponse
 	(*NodeDigests)(nil),           // 27: edgereel.v1.NodeDigests
-	(*GroupHealth)(nil),           // 28: edgereel.v1.GroupHealth
-	(*VoterHealth)(nil),           // 29: edgereel.v1.VoterHealth
-	(*CatchUp)(nil),               // 30: edgereel.v1.CatchUp
-	(*MeshLink)(nil),              // 31: edgereel.v1.MeshLink
-	(*ModuleStatus)(nil),          // 32: edgereel.v1.ModuleStatus
-	(*RegistryStatus)(nil),        // 33: edgereel.v1.RegistryStatus
-	(*Member)(nil),                // 34: edgereel.v1.Member
-	(*ShardStatus)(nil),           // 35: edgereel.v1.ShardStatus
-	(*ShardLoad)(nil),             // 36: edgereel.v1.ShardLoad
-	(*JackpotAccount)(nil),        // 37: edgereel.v1.JackpotAccount
-	(*JackpotCounter)(nil),        // 38: edgereel.v1.JackpotCounter
+	(*AreaShards)(nil),            // 28: edgereel.v1.AreaShards
+	(*PlayerDirectory)(nil),       // 29: edgereel.v1.PlayerDirectory
+	(*GroupHealth)(nil),           // 30: edgereel.v1.GroupHealth
+	(*VoterHealth)(nil),           // 31: edgereel.v1.VoterHealth
+	(*CatchUp)(nil),               // 32: edgereel.v1.CatchUp
+	(*MeshLink)(nil),              // 33: edgereel.v1.MeshLink
+	(*ModuleStatus)(nil),          // 34: edgereel.v1.ModuleStatus
+	(*RegistryStatus)(nil),        // 35: edgereel.v1.RegistryStatus
+	(*Member)(nil),                // 36: edgereel.v1.Member
+	(*ShardStatus)(nil),           // 37: edgereel.v1.ShardStatus
+	(*ShardLoad)(nil),             // 38: edgereel.v1.ShardLoad
+	(*JackpotAccount)(nil),        // 39: edgereel.v1.JackpotAccount
+	(*JackpotCounter)(nil),        // 40: edgereel.v1.JackpotCounter
 }
 var file_edgereel_v1_audit_proto_depIdxs = []int32{
 	2,  // 0: edgereel.v1.GetShardsResponse.shards:type_name -> edgereel.v1.ShardHead
-	37, // 1: edgereel.v1.GetShardsResponse.jackpots:type_name -> edgereel.v1.JackpotAccount
+	39, // 1: edgereel.v1.GetShardsResponse.jackpots:type_name -> edgereel.v1.JackpotAccount
 	5,  // 2: edgereel.v1.ShardHead.sums:type_name -> edgereel.v1.CurrencySum
 	4,  // 3: edgereel.v1.ShardHead.written_off:type_name -> edgereel.v1.SequenceRange
 	3,  // 4: edgereel.v1.ShardHead.pruned:type_name -> edgereel.v1.PrunedHistory
-	38, // 5: edgereel.v1.ShardHead.jackpots:type_name -> edgereel.v1.JackpotCounter
+	40, // 5: edgereel.v1.ShardHead.jackpots:type_name -> edgereel.v1.JackpotCounter
 	10, // 6: edgereel.v1.ReadJournalResponse.entries:type_name -> edgereel.v1.JournalEntry
 	13, // 7: edgereel.v1.ReplayResponse.mismatches:type_name -> edgereel.v1.ReplayMismatch
 	10, // 8: edgereel.v1.ExportRoundResponse.entries:type_name -> edgereel.v1.JournalEntry
 	18, // 9: edgereel.v1.GetCheckpointResponse.proofs:type_name -> edgereel.v1.ConsistencyProof
-	34, // 10: edgereel.v1.StatusResponse.members:type_name -> edgereel.v1.Member
-	35, // 11: edgereel.v1.StatusResponse.shards:type_name -> edgereel.v1.ShardStatus
-	32, // 12: edgereel.v1.StatusResponse.modules:type_name -> edgereel.v1.ModuleStatus
-	33, // 13: edgereel.v1.StatusResponse.registry:type_name -> edgereel.v1.RegistryStatus
+	36, // 10: edgereel.v1.StatusResponse.members:type_name -> edgereel.v1.Member
+	37, // 11: edgereel.v1.StatusResponse.shards:type_name -> edgereel.v1.ShardStatus
+	34, // 12: edgereel.v1.StatusResponse.modules:type_name -> edgereel.v1.ModuleStatus
+	35, // 13: edgereel.v1.StatusResponse.registry:type_name -> edgereel.v1.RegistryStatus
 	27, // 14: edgereel.v1.StatusResponse.digests:type_name -> edgereel.v1.NodeDigests
-	31, // 15: edgereel.v1.StatusResponse.links:type_name -> edgereel.v1.MeshLink
-	29, // 16: edgereel.v1.GroupHealth.voters:type_name -> edgereel.v1.VoterHealth
-	30, // 17: edgereel.v1.VoterHealth.catch_up:type_name -> edgereel.v1.CatchUp
-	28, // 18: edgereel.v1.RegistryStatus.health:type_name -> edgereel.v1.GroupHealth
-	4,  // 19: edgereel.v1.ShardStatus.missing:type_name -> edgereel.v1.SequenceRange
-	4,  // 20: edgereel.v1.ShardStatus.lost:type_name -> edgereel.v1.SequenceRange
-	4,  // 21: edgereel.v1.ShardStatus.written_off:type_name -> edgereel.v1.SequenceRange
-	36, // 22: edgereel.v1.ShardStatus.load:type_name -> edgereel.v1.ShardLoad
-	28, // 23: edgereel.v1.ShardStatus.health:type_name -> edgereel.v1.GroupHealth
-	0,  // 24: edgereel.v1.AuditService.GetShards:input_type -> edgereel.v1.GetShardsRequest
-	6,  // 25: edgereel.v1.AuditService.HashAt:input_type -> edgereel.v1.HashAtRequest
-	8,  // 26: edgereel.v1.AuditService.ReadJournal:input_type -> edgereel.v1.ReadJournalRequest
-	11, // 27: edgereel.v1.AuditService.Replay:input_type -> edgereel.v1.ReplayRequest
-	14, // 28: edgereel.v1.AuditService.ExportRound:input_type -> edgereel.v1.ExportRoundRequest
-	16, // 29: edgereel.v1.AuditService.GetCheckpoint:input_type -> edgereel.v1.GetCheckpointRequest
-	25, // 30: edgereel.v1.ClusterService.Status:input_type -> edgereel.v1.StatusRequest
-	19, // 31: edgereel.v1.ClusterService.AddVoter:input_type -> edgereel.v1.AddVoterRequest
-	21, // 32: edgereel.v1.ClusterService.RemoveVoter:input_type -> edgereel.v1.RemoveVoterRequest
-	23, // 33: edgereel.v1.ClusterService.Drain:input_type -> edgereel.v1.DrainRequest
-	1,  // 34: edgereel.v1.AuditService.GetShards:output_type -> edgereel.v1.GetShardsResponse
-	7,  // 35: edgereel.v1.AuditService.HashAt:output_type -> edgereel.v1.HashAtResponse
-	9,  // 36: edgereel.v1.AuditService.ReadJournal:output_type -> edgereel.v1.ReadJournalResponse
-	12, // 37: edgereel.v1.AuditService.Replay:output_type -> edgereel.v1.ReplayResponse
-	15, // 38: edgereel.v1.AuditService.ExportRound:output_type -> edgereel.v1.ExportRoundResponse
-	17, // 39: edgereel.v1.AuditService.GetCheckpoint:output_type -> edgereel.v1.GetCheckpointResponse
-	26, // 40: edgereel.v1.ClusterService.Status:output_type -> edgereel.v1.StatusResponse
-	20, // 41: edgereel.v1.ClusterService.AddVoter:output_type -> edgereel.v1.AddVoterResponse
-	22, // 42: edgereel.v1.ClusterService.RemoveVoter:output_type -> edgereel.v1.RemoveVoterResponse
-	24, // 43: edgereel.v1.ClusterService.Drain:output_type -> edgereel.v1.DrainResponse
-	34, // [34:44] is the sub-list for method output_type
-	24, // [24:34] is the sub-list for method input_type
-	24, // [24:24] is the sub-list for extension type_name
-	24, // [24:24] is the sub-list for extension extendee
-	0,  // [0:24] is the sub-list for field type_name
+	33, // 15: edgereel.v1.StatusResponse.links:type_name -> edgereel.v1.MeshLink
+	28, // 16: edgereel.v1.StatusResponse.areas:type_name -> edgereel.v1.AreaShards
+	29, // 17: edgereel.v1.StatusResponse.directories:type_name -> edgereel.v1.PlayerDirectory
+	31, // 18: edgereel.v1.GroupHealth.voters:type_name -> edgereel.v1.VoterHealth
+	32, // 19: edgereel.v1.VoterHealth.catch_up:type_name -> edgereel.v1.CatchUp
+	30, // 20: edgereel.v1.RegistryStatus.health:type_name -> edgereel.v1.GroupHealth
+	4,  // 21: edgereel.v1.ShardStatus.missing:type_name -> edgereel.v1.SequenceRange
+	4,  // 22: edgereel.v1.ShardStatus.lost:type_name -> edgereel.v1.SequenceRange
+	4,  // 23: edgereel.v1.ShardStatus.written_off:type_name -> edgereel.v1.SequenceRange
+	38, // 24: edgereel.v1.ShardStatus.load:type_name -> edgereel.v1.ShardLoad
+	30, // 25: edgereel.v1.ShardStatus.health:type_name -> edgereel.v1.GroupHealth
+	0,  // 26: edgereel.v1.AuditService.GetShards:input_type -> edgereel.v1.GetShardsRequest
+	6,  // 27: edgereel.v1.AuditService.HashAt:input_type -> edgereel.v1.HashAtRequest
+	8,  // 28: edgereel.v1.AuditService.ReadJournal:input_type -> edgereel.v1.ReadJournalRequest
+	11, // 29: edgereel.v1.AuditService.Replay:input_type -> edgereel.v1.ReplayRequest
+	14, // 30: edgereel.v1.AuditService.ExportRound:input_type -> edgereel.v1.ExportRoundRequest
+	16, // 31: edgereel.v1.AuditService.GetCheckpoint:input_type -> edgereel.v1.GetCheckpointRequest
+	25, // 32: edgereel.v1.ClusterService.Status:input_type -> edgereel.v1.StatusRequest
+	19, // 33: edgereel.v1.ClusterService.AddVoter:input_type -> edgereel.v1.AddVoterRequest
+	21, // 34: edgereel.v1.ClusterService.RemoveVoter:input_type -> edgereel.v1.RemoveVoterRequest
+	23, // 35: edgereel.v1.ClusterService.Drain:input_type -> edgereel.v1.DrainRequest
+	1,  // 36: edgereel.v1.AuditService.GetShards:output_type -> edgereel.v1.GetShardsResponse
+	7,  // 37: edgereel.v1.AuditService.HashAt:output_type -> edgereel.v1.HashAtResponse
+	9,  // 38: edgereel.v1.AuditService.ReadJournal:output_type -> edgereel.v1.ReadJournalResponse
+	12, // 39: edgereel.v1.AuditService.Replay:output_type -> edgereel.v1.ReplayResponse
+	15, // 40: edgereel.v1.AuditService.ExportRound:output_type -> edgereel.v1.ExportRoundResponse
+	17, // 41: edgereel.v1.AuditService.GetCheckpoint:output_type -> edgereel.v1.GetCheckpointResponse
+	26, // 42: edgereel.v1.ClusterService.Status:output_type -> edgereel.v1.StatusResponse
+	20, // 43: edgereel.v1.ClusterService.AddVoter:output_type -> edgereel.v1.AddVoterResponse
+	22, // 44: edgereel.v1.ClusterService.RemoveVoter:output_type -> edgereel.v1.RemoveVoterResponse
+	24, // 45: edgereel.v1.ClusterService.Drain:output_type -> edgereel.v1.DrainResponse
+	36, // [36:46] is the sub-list for method output_type
+	26, // [26:36] is the sub-list for method input_type
+	26, // [26:26] is the sub-list for extension type_name
+	26, // [26:26] is the sub-list for extension extendee
+	0,  // [0:26] is the sub-list for field type_name
 }
 
 func init() { file_edgereel_v1_audit_proto_init() }
@@ -3119,14 +3256,14 @@ func file_edgereel_v1_audit_proto_init() {
 		return
 	}
 	file_edgereel_v1_jackpot_proto_init()
-	file_edgereel_v1_audit_proto_msgTypes[34].OneofWrappers = []any{}
+	file_edgereel_v1_audit_proto_msgTypes[36].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edgereel_v1_audit_proto_rawDesc), len(file_edgereel_v1_audit_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   37,
+			NumMessages:   39,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

@@ -713,8 +713,8 @@ type SetBrandRequest struct {
 	LanguageJson *string `protobuf:"bytes,35,opt,name=language_json,json=languageJson,proto3,oneof" json:"language_json,omitempty"`
 	// The tag of a language file to remove.
 	RemoveLanguage *string `protobuf:"bytes,36,opt,name=remove_language,json=removeLanguage,proto3,oneof" json:"remove_language,omitempty"`
-	// The area that holds the operator's player directory. A cluster with areas requires it together
-	// with create, and it never changes.
+	// The area that holds the operator's player directory. It is set together with create, and never
+	// changes. A cluster whose operators all have an area requires it.
 	Area          string `protobuf:"bytes,37,opt,name=area,proto3" json:"area,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -85,6 +85,29 @@ func (h *hosts) adoptArea() {
 	h.ok(h.run("ledger", "verify"))
 }
 
+// TestLong_ReleasedCommandsAfterAdoption uses the commands of v0.6.0, which know no areas.
+func TestLong_ReleasedCommandsAfterAdoption(t *testing.T) {
+	tier.Long(t)
+	old, own := released.V060.Program(t), program(t)
+	h := &hosts{cluster: startClusterOf(t, own, t.TempDir(), nil, "--no-reports", "--shards", "3")}
+	h.awaitCheckpoints() // the newest ledger version is then active
+	h.ok(h.run("cluster", "rebalance", "--area", "world="+strings.Join(devRegions, ","), "--pause", "0s", "--yes"))
+	create := func(bin, warning string, args ...string) {
+		t.Helper()
+		h.bin = bin
+		res := h.run(append([]string{"operator", "create", "--jurisdiction", "demo", "--reason", "contract"}, args...)...)
+		if h.ok(res); !strings.Contains(res.stderr, warning) || warning == "" && res.stderr != "" {
+			t.Errorf("creating %s warns %q, want %q", args[0], res.stderr, warning)
+		}
+	}
+	create(old, "warning: plain has no area", "plain")
+	create(own, "warning: the verifiers of v0.6.0", "terra", "--area", "world")
+	create(own, "", "luna", "--area", "world")
+	create(old, "warning: later has no area", "later")
+	h.bin = own
+	h.expectOutput("demo, later, luna, plain, terra", "cluster", "status")
+}
+
 // nameTier checks that a binary without display names still verifies the ledger, and loses no name.
 func (h *hosts) nameTier(old string) {
 	own, saved := h.bin, filepath.Join(h.t.TempDir(), "catalogue.yaml")

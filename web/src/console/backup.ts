@@ -2,7 +2,7 @@ import { moment } from "../common/format";
 import type { Tone } from "../common/parts";
 import { type Api, groupBy } from "./api";
 import { named } from "./metrics";
-import type { GetTelemetryResponse } from "./schema";
+import type { GetBackupResponse, GetTelemetryResponse } from "./schema";
 
 // These limits match the Prometheus alerts.
 const backupStaleS = 300;
@@ -15,12 +15,36 @@ function age(seconds: number): string {
   return `${Math.floor(seconds / 86_400)} days`;
 }
 
-/** Returns why the cluster refuses writes, or "". A brand's auditor is not allowed to ask. */
-export async function whyFenced(api: Api): Promise<string> {
-  const answers = api.can("cluster auditor") ? await api.each("BackupService/GetBackup") : [];
+/** Returns the voters' views of the backup. A brand's auditor is not allowed to ask. */
+export const readBackups = async (api: Api) =>
+  api.can("cluster auditor") ? await api.each("BackupService/GetBackup") : [];
+
+const stopsAll = (a: GetBackupResponse) => a.behind && !a.behindAreas?.length;
+
+/** Returns a sentence that says who refuses writes and why, or "". */
+export function whyFenced(answers: GetBackupResponse[]): string {
   const [successor, lacks] = [answers.find((a) => a.replacedBy)?.replacedBy, answers.find((a) => a.behind)?.behind];
-  if (successor) return `cluster ${successor} has taken over`;
-  return lacks ? `it is behind its own backup: ${lacks}` : "";
+  if (successor) return `The cluster refuses writes, because cluster ${successor} has taken over.`;
+  const areas = [...new Set(answers.flatMap((a) => a.behindAreas ?? []))].sort();
+  const who = answers.some(stopsAll) ? "The cluster" : `Area ${areas.join(" and area ")}`;
+  const [refuses, is] = who.includes(" and ") ? ["refuse", "each is"] : ["refuses", "it is"];
+  return lacks ? `${who} ${refuses} writes, because ${is} behind its own backup: ${lacks}.` : "";
+}
+
+/** Describes the backup of an area's shards. */
+export function backupOf(answers: GetBackupResponse[], area: string, shards: number[]): [Tone, string] {
+  if (answers.some((a) => stopsAll(a) || a.behindAreas?.includes(area))) return ["act", "ahead of the area"];
+  const views = answers.filter((a) => a.configured);
+  if (answers.length > 0 && views.length === 0) return ["held", "none"];
+  const points = shards.map((shard) =>
+    views.flatMap((a) => a.groups.filter((g) => g.group === shard).map((g) => Number(g.restorePointMs))),
+  );
+  if (points.length === 0 || points.some((all) => all.length === 0)) return ["none", "unknown"];
+  const pointMS = Math.min(...points.map((all) => Math.max(...all)));
+  const clocksMS = views.map((a) => Number(a.nowMs)).sort((a, b) => a - b);
+  const ageS = ((clocksMS[clocksMS.length >> 1] ?? 0) - pointMS) / 1000;
+  if (pointMS === 0) return ["act", "none"];
+  return ageS > backupStaleS ? ["act", `stale (${age(ageS)})`] : ["good", "current"];
 }
 
 /** Describes the backup and its drill, by the nodes' clocks. The result is empty if no node has a target. */
@@ -35,7 +59,7 @@ export function backupRows(answers: GetTelemetryResponse[]) {
   const passedS = newest(named(answers, "backup_last_passed_drill_seconds"));
 
   const backupState = (): [Tone, string] => {
-    if (fenced) return ["act", "the cluster was replaced or is behind its backup: run edgereel doctor"];
+    if (fenced) return ["act", "the cluster or an area was replaced or is behind its backup: run edgereel doctor"];
     if (backupS === 0) return ["act", "none yet"];
     if (nowS - backupS > backupStaleS) return ["act", "stale"];
     const history = groupBy(named(answers, "backup_history_complete"), (m) => m.labels.shard);

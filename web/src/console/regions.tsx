@@ -3,11 +3,12 @@ import { KillButton, State, Table, type Tone } from "../common/parts";
 import { usePoll } from "../common/poll";
 import { askDev } from "../common/site";
 import { type Api, groupBy, sum } from "./api";
-import { whyFenced } from "./backup";
+import { areasOf } from "./areas";
+import { readBackups, whyFenced } from "./backup";
 import { Claim, Unproved } from "./claim";
 import { leftOut } from "./coverage";
 import { Moves } from "./moves";
-import type { GroupHealth, ShardLoad, StatusResponse } from "./schema";
+import type { GetBackupResponse, GroupHealth, ShardLoad, StatusResponse } from "./schema";
 
 const promise = "Can the cluster lose a region now?";
 /** The number of nodes that fit on the page without scrolling. */
@@ -82,6 +83,27 @@ function safeToLose(name: string, verdicts: (GroupHealth | undefined)[], answers
   return current ? "yes" : "unknown";
 }
 
+function Areas({ areas }: { areas: ReturnType<typeof areasOf> }) {
+  return (
+    <>
+      <h2>Areas</h2>
+      <Table
+        label="Areas"
+        head={["Area", "State", "Shards", "Backup", "Its loss also stops", "Brands that need it"]}
+        rows={areas.map(({ area, state, shards, backup: [tone, backup], alsoStops, brands }) => [
+          area,
+          area,
+          <State tone={state === "connected" ? "good" : "act"}>{state}</State>,
+          shards.join(", ") || "–",
+          <State tone={tone}>{backup}</State>,
+          alsoStops.map((shard) => (shard ? `shard ${shard}` : "the registry")).join(", ") || "nothing",
+          brands ? brands.join(", ") || "none" : "unknown",
+        ])}
+      />
+    </>
+  );
+}
+
 export function Regions({ api }: { api: Api }) {
   const { value: answers = [], error } = usePoll("status", 1000, () => api.each("ClusterService/Status"));
   const running = usePoll("running", 500, async () =>
@@ -89,14 +111,17 @@ export function Regions({ api }: { api: Api }) {
   ).value;
   const plan = usePoll("placement", 2000, () => api.any("PlacementService/GetPlacement", {})).value;
   // Each call makes the voters read the backup target.
-  const fenced = usePoll<string>(
+  const { value: backups = [] } = usePoll<GetBackupResponse[]>(
     "fence",
-    (_, why) => (why === undefined ? 5000 : 60_000),
-    () => whyFenced(api),
-  ).value;
+    (_, known) => (known === undefined ? 5000 : 60_000),
+    () => readBackups(api),
+  );
   if (answers.length === 0 && !error) return <Unproved promise={promise} error={error} />;
   const nodes = nodesOf(api, answers);
   const shards = shardsOf(answers, nodes);
+  const areas = areasOf(answers, backups);
+  const cutOff = areas.filter((a) => a.state === "cut off").map((a) => `Area ${a.area} is cut off.`);
+  const fenced = whyFenced(backups);
   const byArea = nodes.toSorted((a, b) => (a.area ?? "").localeCompare(b.area ?? ""));
   const regions = [...new Set(byArea.map((n) => n.region))];
   const [stopped, atRisk, led] = [
@@ -114,7 +139,8 @@ export function Regions({ api }: { api: Api }) {
     (v) => v.node,
   );
   const verdict = (): [Tone, string] => {
-    if (fenced) return ["act", `The cluster refuses writes, because ${fenced}. Run edgereel doctor.`];
+    if (fenced) return ["act", `${fenced} Run edgereel doctor.`];
+    if (cutOff.length > 0) return ["act", `${cutOff.join(" ")} Run edgereel doctor.`];
     if (stopped.length > 0)
       return ["act", `${plural(stopped.length, "shard")} without a quorum. Restart the failed nodes.`];
     if (shards.some((s) => s.troubled.length > 0)) return ["act", "A replica is unhealthy."];
@@ -165,6 +191,7 @@ export function Regions({ api }: { api: Api }) {
         </p>
       ))}
       <Moves plan={plan} />
+      {areas.length > 0 && <Areas areas={areas} />}
       <h2>Nodes</h2>
       <Table
         label="Nodes"

@@ -1,7 +1,9 @@
 package admin
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
@@ -34,5 +36,67 @@ func TestView_SpareAreas(t *testing.T) {
 		if got := (View{status}).spareAreas(map[uint32]*edgereelv1.GroupHealth{0: test.registry, 1: test.shard}); !slices.Equal(got, test.want) {
 			t.Errorf("%s: %v, want %v", name, got, test.want)
 		}
+	}
+}
+
+// twoAreas returns the responses of the areas e and u, with a shard each, and of the third site x.
+func twoAreas(registry string, cut bool) (v View) {
+	all := strings.Fields("e1 e2 e3 u1 u2 u3 x")
+	for i, name := range all {
+		status := &edgereelv1.StatusResponse{
+			Node: name, Registry: &edgereelv1.RegistryStatus{Voters: strings.Fields(registry), Leader: "e1"}, ShardIds: []uint32{1, 2},
+			Areas: []*edgereelv1.AreaShards{{Area: "e", Shards: []uint32{1}}, {Area: "u", Shards: []uint32{2}}},
+			Directories: []*edgereelv1.PlayerDirectory{
+				{Shards: []uint32{1, 2}, Brands: []string{"old"}}, {Shards: []uint32{2}, Brands: []string{"nova"}},
+			},
+		}
+		if name != "x" {
+			status.Shards = []*edgereelv1.ShardStatus{{Shard: uint32(i/3 + 1), HomeRegion: all[i/3*3], Voters: all[i/3*3:][:3]}}
+		}
+		if cut && name[0] == 'u' {
+			status.Registry.Leader = ""
+		}
+		for _, other := range all {
+			m := &edgereelv1.Member{Node: other, Region: other, Area: strings.Trim(other, "123x"), Roles: []string{"voter"}, State: "alive"}
+			if cut && (name[0] == 'u') != (other[0] == 'u') {
+				m.State = "dead"
+			}
+			status.Members = append(status.Members, m)
+		}
+		v = append(v, status)
+	}
+	return v
+}
+
+func TestView_Areas(t *testing.T) {
+	older := twoAreas("e1 u1 x", false)
+	for _, status := range older {
+		status.Areas, status.Directories = nil, nil
+	}
+	for name, test := range map[string]struct {
+		view       View
+		want, dead string
+	}{
+		"a third site":        {twoAreas("e1 u1 x", false), "[{e connected [1] [] [old]} {u connected [2] [] [nova old]}]", ""},
+		"no vote there":       {twoAreas("e1 u1 e2", false), "[{e connected [1] [0] [old]} {u connected [2] [] [nova old]}]", ""},
+		"a cut":               {twoAreas("e1 u1 e2", true), "[{e connected [1] [0] [old]} {u cut_off [2] [] [nova old]}]", ""},
+		"one side of the cut": {twoAreas("e1 u1 x", true)[:3], "[{e connected [1] [0] [old]} {u unreachable [2] [] [nova old]}]", "u1u2u3"},
+		"nodes of v0.7.0":     {older, "[{e connected [1] [] []} {u connected [2] [] []}]", ""},
+	} {
+		if got := fmt.Sprint(test.view.Areas()); got != test.want {
+			t.Errorf("%s: %s, want %s", name, got, test.want)
+		}
+		var dead string
+		for _, m := range test.view.Members() {
+			if m.GetState() != "alive" {
+				dead += m.GetNode()
+			}
+		}
+		if dead != test.dead || len(test.view.Members()) != 7 {
+			t.Errorf("%s: the members are %v", name, test.view.Members())
+		}
+	}
+	if older.Areas()[0].Brands != nil {
+		t.Error("nodes that name no brands are taken to have none")
 	}
 }

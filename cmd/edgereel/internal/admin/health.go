@@ -20,7 +20,7 @@ type Health struct {
 	CanLoseNodes   []string `json:"can_lose_nodes"`
 	CanLoseRegions []string `json:"can_lose_regions"`
 	// CanLoseAreas lists the areas of which any one may fail or be cut off, without stopping the
-	// registry or a shard of another area.
+	// registry or a shard of another area. The field "areas" names the brands that it would stop.
 	CanLoseAreas []string `json:"can_lose_areas,omitempty"`
 	// Unhealthy lists the voters that cannot be counted on.
 	Unhealthy []Unhealthy `json:"unhealthy"`

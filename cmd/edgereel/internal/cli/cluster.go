@@ -61,7 +61,8 @@ leads, and in all of its replicas. A running rebalance is shown below the tables
 With --json, each node also has the digests of its binary and settings.
 
 The line "safe to lose now" lists the voters and regions of which any one may stop.
-Read it before you stop a voter.
+Read it before you stop a voter. With areas, a table says which are cut off, whose
+backup is behind, and which shards and brands the loss of each would stop.
 
 Examples:
   edgereel cluster status
@@ -72,13 +73,15 @@ Examples:
 type statusReport struct {
 	Schema      int            `json:"schema"`
 	Cluster     string         `json:"cluster"`
-	Members     []memberReport `json:"members"` // as reported by the first responding node
+	Members     []memberReport `json:"members"` // as reported by the first responding node; with areas, by each member itself if it responded
 	Shards      []shardReport  `json:"shards"`  // as reported by the node with the highest term
 	Registry    registryReport `json:"registry"`
 	Nodes       []nodeReport   `json:"nodes"`       // the nodes that responded
 	Unreachable []string       `json:"unreachable"` // the nodes that did not respond
 	// Health says which voters are unhealthy, and which voter or region may fail now.
 	Health admin.Health `json:"health"`
+	// Areas is absent in a cluster without areas.
+	Areas []areaReport `json:"areas,omitempty"`
 	// UnseenShards lists the shards of which no replica responded.
 	UnseenShards []uint32 `json:"unseen_shards,omitempty"`
 	// Rebalance is absent unless shards are being moved.
@@ -174,7 +177,7 @@ func (s *clusterStatus) Run(ctx context.Context, std *streams) error {
 	if err != nil {
 		return err
 	}
-	report.Rebalance = readMoving(ctx, cluster)
+	report.Rebalance, report.Areas = readMoving(ctx, cluster), readAreas(ctx, cluster)
 	if s.JSON {
 		return printJSON(std.out, report)
 	}
@@ -202,7 +205,7 @@ func newStatusReport(nodes []admin.Node) (*statusReport, error) {
 	report.addHealth(view)
 	registry := view.Registry()
 	report.Registry = registryReport{Leader: registry.GetLeader(), RegistrySeq: registry.GetRegistrySeq(), Voters: notNil(registry.GetVoters())}
-	for _, m := range view[0].GetMembers() {
+	for _, m := range view.Members() {
 		report.addMember(view, m)
 	}
 	return report, nil
@@ -302,18 +305,20 @@ func (r *statusReport) print(out io.Writer) error {
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintf(table, "cluster %s\n\nNODE\tREGION\tSTATE\tLEADS\tAPI\tVOTES\tVERSION\tLED/S\tAPPLIED/S\n", r.Cluster)
 	for _, m := range r.Members {
-		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", m.Node, inArea(m.Region, m.Area), m.state(), shardList(m.Leads, " "), m.API, m.votes(), cmp.Or(m.Version, "unknown"), r.loadColumns(m.Node))
+		state := m.state()
+		if m.State == "alive" && r.isCutOff(m.Area) {
+			state += ", cut off"
+		}
+		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", m.Node, inArea(m.Region, m.Area), state, shardList(m.Leads, " "), m.API, m.votes(), cmp.Or(m.Version, "unknown"), r.loadColumns(m.Node))
 	}
 	fmt.Fprintln(table, "\nSHARD\tHOME\tLEADER\tTERM\tSEQUENCE\tLAG\tVOTERS\tOPS/S\tWALLETS\tJOURNAL")
 	for _, s := range r.Shards {
 		fmt.Fprintf(table, "%d\t%s\t%s\t%d\t%d\t%s\t%s\t%s\n", s.Shard, s.HomeRegion, s.Leader, s.Term, s.ShardSeq, r.lag(s.Shard), strings.Join(s.Voters, ","), s.Load.columns())
 	}
+	r.printAreas(table)
 	leader := cmp.Or(r.Registry.Leader, "none")
 	fmt.Fprintf(table, "\nrelease registry: leader %s, sequence %d\n", leader, r.Registry.RegistrySeq)
 	fmt.Fprintln(table, r.Health.CanLose())
-	if slices.ContainsFunc(r.Members, func(m memberReport) bool { return m.Area != "" }) {
-		fmt.Fprintln(table, "areas whose loss stops only their own shards:", cmp.Or(strings.Join(r.Health.CanLoseAreas, ", "), "none"))
-	}
 	for _, u := range r.Health.Unhealthy {
 		fmt.Fprintln(table, u)
 	}

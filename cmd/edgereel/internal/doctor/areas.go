@@ -1,62 +1,55 @@
 package doctor
 
 import (
-	"fmt"
-	"maps"
 	"slices"
 
-	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/admin"
+	"github.com/edgereel/edgereel/cmd/edgereel/internal/finding"
 )
 
 // cutOffAreas reports the areas that reach neither another area nor a leader of the registry.
 func (c *cluster) cutOffAreas() {
-	led := map[string][]uint32{}
-	for _, status := range c.view {
-		if area := c.areaOf(status.GetNode()); c.isCutOff(area) {
-			shards := led[area]
-			for _, s := range status.GetShards() {
-				if s.GetLeader() == status.GetNode() {
-					shards = append(shards, s.GetShard())
-				}
-			}
-			led[area] = shards
-		}
-	}
-	for _, area := range slices.Sorted(maps.Keys(led)) {
-		says := "it reaches no other area and no leader of the registry, so jackpot awards and changes to the cluster wait, and it learns of no revocation or halt"
-		if shards := slices.Compact(slices.Sorted(slices.Values(led[area]))); len(shards) > 0 {
-			says += fmt.Sprintf("; play continues in %s", admin.GroupNames(shards))
-		}
-		c.fail("area "+area, says, "repair its links to the other areas, or start their voters; until then, see docs/operate/areas.md#when-an-area-is-cut-off")
-	}
-}
-
-func (c *cluster) areaOf(node string) string { return c.view.Member(node).GetArea() }
-
-// isCutOff reports whether some nodes of an area responded, and none of them knows a leader of the
-// registry or a live voter elsewhere. An edge may remember a former leader, so its own does not count.
-func (c *cluster) isCutOff(area string) (cutOff bool) {
-	outside := func(node string) bool { return c.areaOf(node) != area }
-	reached := func(m *edgereelv1.Member) bool {
-		return m.GetState() == "alive" && slices.Contains(m.GetRoles(), "voter") && outside(m.GetNode())
-	}
-	if area == "" || !slices.ContainsFunc(c.view.Registry().GetVoters(), outside) {
-		return false
-	}
-	for _, status := range c.view {
-		if outside(status.GetNode()) {
+	for _, a := range c.view.Areas() {
+		if a.State != admin.AreaCutOff {
 			continue
 		}
-		if status.GetRegistry().GetLeader() != "" && c.view.Votes(status.GetNode()) || slices.ContainsFunc(status.GetMembers(), reached) {
-			return false
+		says := "it reaches no other area and no leader of the registry, so jackpot awards and changes to the cluster wait, and it learns of no revocation or halt"
+		if brands := c.view.SharedBrands(a); len(brands) > 0 {
+			says += "; launches, new wallets and blocks fail on both sides for " + admin.BrandNames(brands)
 		}
-		cutOff = true
+		var led []uint32
+		for _, s := range c.view.Shards() {
+			if c.view.AreaOf(s.GetLeader()) == a.Area && c.answers(s.GetLeader()) {
+				led = append(led, s.GetShard())
+			}
+		}
+		if len(led) > 0 {
+			says += "; play continues in " + admin.GroupNames(led)
+		}
+		c.fail("area "+a.Area, says, "repair its links to the other areas, or start their voters; until then, see docs/operate/areas.md#when-an-area-is-cut-off")
 	}
-	return cutOff
 }
 
 // acrossCut reports whether the finding about an area explains that two nodes cannot reach each other.
 func (c *cluster) acrossCut(a, b string) bool {
-	return c.areaOf(a) != c.areaOf(b) && (c.isCutOff(c.areaOf(a)) || c.isCutOff(c.areaOf(b)))
+	a, b = c.view.AreaOf(a), c.view.AreaOf(b)
+	return a != b && (c.view.IsCutOff(a) || c.view.IsCutOff(b))
+}
+
+// areaNotes names the areas whose loss would stop more than their own brands.
+func areaNotes(nodes []Node) (notes []finding.Finding) {
+	view := View(nodes)
+	areas := view.Areas()
+	for _, a := range areas {
+		inside := slices.DeleteFunc(slices.Clone(view.Registry().GetVoters()), func(node string) bool { return view.AreaOf(node) != a.Area })
+		if len(areas) > 1 && 2*len(inside) > len(view.Registry().GetVoters()) {
+			notes = append(notes, finding.Warn("area "+a.Area, "it has the registry's quorum, so its loss would stop jackpot awards and changes to the cluster everywhere",
+				"add a voter at a third site unless there is one, and run `edgereel cluster rebalance`; see docs/operate/areas.md"))
+		}
+		if brands := view.SharedBrands(a); len(brands) > 0 {
+			notes = append(notes, finding.Warn("area "+a.Area, "its loss would stop launches, new wallets and blocks outside it too, for "+admin.BrandNames(brands),
+				"a brand's player directory never moves, so create new brands with --area"))
+		}
+	}
+	return notes
 }

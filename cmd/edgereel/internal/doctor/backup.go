@@ -43,10 +43,10 @@ func readBackup(ctx context.Context, c *admin.Client, node string) (*edgereelv1.
 	return res, err
 }
 
-// Notes returns the ages of the backup and its drill, or advice if they are not set up, and the
-// exposed releases. They are not problems of the running cluster, which Diagnose reports.
+// Notes returns the ages of the backup and its drill, or advice if they are not set up, the exposed
+// releases, and the areas on which others depend. They are not problems of the running cluster, which Diagnose reports.
 func Notes(nodes []Node) []finding.Finding {
-	return slices.Concat(reviewBackup(nodes).notes, exposedReleases(nodes))
+	return slices.Concat(reviewBackup(nodes).notes, exposedReleases(nodes), areaNotes(nodes))
 }
 
 func (c *cluster) backup() {
@@ -56,6 +56,7 @@ func (c *cluster) backup() {
 // backupReview combines the voters' views. Each voter reports what it last read in the
 // target, so the newest value counts.
 type backupReview struct {
+	areas         []admin.Area
 	groups        map[uint32]*edgereelv1.BackupGroup
 	drill, passed *edgereelv1.BackupDrill
 	// wholeMS is the newest restore point that one voter sees for all groups.
@@ -65,8 +66,13 @@ type backupReview struct {
 	problems, notes  []finding.Finding
 }
 
+func newBackupReview() *backupReview {
+	return &backupReview{groups: map[uint32]*edgereelv1.BackupGroup{}, reportersByError: map[string][]string{}}
+}
+
 func reviewBackup(nodes []Node) *backupReview {
-	r := &backupReview{groups: map[uint32]*edgereelv1.BackupGroup{}, reportersByError: map[string][]string{}}
+	r := newBackupReview()
+	r.areas = View(nodes).Areas()
 	for _, n := range nodes {
 		// The backup's age and the upload errors would suggest that the backup is at fault.
 		if lacks := n.Backup.GetBehind(); lacks != "" {
@@ -159,11 +165,11 @@ func (r *backupReview) judgeBackup() {
 	const watch = "wait for the upload, and check the voters' logs if this persists"
 	switch pointMS := oldest.GetRestorePointMs(); {
 	case pointMS == 0 && len(r.reportersByError) > 0:
-		r.problems = append(r.problems, finding.Fail("backup", "the voters find none that can be restored", checkTarget))
+		r.problems = append(r.problems, finding.Fail("backup", "the voters find none that can be restored"+r.whoseIsLate(), checkTarget))
 	case pointMS == 0:
-		r.notes = append(r.notes, finding.Warn("backup", "the first one is not complete yet", watch))
+		r.notes = append(r.notes, finding.Warn("backup", "the first one is not complete yet"+r.whoseIsLate(), watch))
 	case r.age(pointMS) > backupStale:
-		r.problems = append(r.problems, finding.Fail("backup", fmt.Sprintf("it is %s old: a restore would lose everything since then", r.age(pointMS)), checkTarget))
+		r.problems = append(r.problems, finding.Fail("backup", fmt.Sprintf("it is %s old%s: a restore would lose everything since then", r.age(pointMS), r.whoseIsLate()), checkTarget))
 	case r.age(r.wholeMS) > backupStale && len(r.reportersByError) > 0:
 		r.problems = append(r.problems, finding.Fail("backup", "no voter's target has a current backup of all shards", "set backup.target to the same bucket or shared directory on every voter"))
 	case !complete:

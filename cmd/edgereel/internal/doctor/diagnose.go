@@ -230,7 +230,7 @@ func (c *cluster) leaders() {
 	for _, n := range c.nodes {
 		// Check only registry voters. Other nodes learn the leader only when they call
 		// the registry, so it is normal for them not to know it.
-		if r := n.Status.GetRegistry(); slices.Contains(r.GetVoters(), n.Name) && r.GetLeader() == "" && c.majority(r.GetVoters()) && !c.isCutOff(c.areaOf(n.Name)) {
+		if r := n.Status.GetRegistry(); slices.Contains(r.GetVoters(), n.Name) && r.GetLeader() == "" && c.majority(r.GetVoters()) && !c.view.IsCutOff(c.view.AreaOf(n.Name)) {
 			c.warn("registry", n.Name+" knows no leader of the release registry, so no game can be released", "run doctor again in ten seconds; if this persists, check the nodes' logs")
 			return
 		}

@@ -17,7 +17,8 @@ const rejoin = "make sure that the right volume is mounted and that it runs on o
 // voters reports the running voters that their leaders find unhealthy.
 func (c *cluster) voters() {
 	for _, u := range c.view.Health().Unhealthy {
-		if !c.answers(u.Node) {
+		explainedByCut := slices.Equal(u.Shards, []uint32{0}) && c.view.IsCutOff(c.view.AreaOf(u.Node))
+		if !c.answers(u.Node) || explainedByCut {
 			continue
 		}
 		lagging, rest := c.splitLag(u)

@@ -74,7 +74,7 @@ func (s *Store) setArea(o *wallet.Operator, req *edgereelv1.SetBrandRequest, exi
 	}
 	addsShard := func(m placement.Move) bool { return len(m.CreateOn) > 0 && p.Areas[m.Home] == asked }
 	switch {
-	case p.Areas == nil && asked == "":
+	case asked == "" && (p.Areas == nil || s.hasOperatorWithoutArea()):
 		return nil
 	case p.Areas == nil:
 		return errors.New("this cluster has no areas")
@@ -84,6 +84,30 @@ func (s *Store) setArea(o *wallet.Operator, req *edgereelv1.SetBrandRequest, exi
 		return fmt.Errorf("area %s does not have its shards yet: add them with `edgereel cluster rebalance --add-shards`, and wait for that to finish", asked)
 	}
 	o.Settings.Area = &wallet.OperatorArea{Name: asked, Shards: p.ShardsIn(asked)}
+	return nil
+}
+
+// hasOperatorWithoutArea is true in a cluster that has adopted its areas. Programs from before that
+// cannot name an area, and must still be able to create operators.
+func (s *Store) hasOperatorWithoutArea() bool {
+	return slices.ContainsFunc(s.Configured, func(o config.Operator) bool { return o.Area == "" }) ||
+		slices.ContainsFunc(s.Registry.State().Operators(), func(o *wallet.Operator) bool { return o.Area() == nil })
+}
+
+// areaWarnings returns what the creator of an operator should know in a cluster with areas. A
+// retry of the request gets the same warnings.
+func (s *Store) areaWarnings(o *wallet.Operator, req *edgereelv1.SetBrandRequest) []string {
+	if !req.GetCreate() || s.Placement == nil || s.Placement().Areas == nil {
+		return nil
+	}
+	otherInArea := func(other *wallet.Operator) bool { return other.Operator != o.Operator && other.Area() != nil }
+	switch {
+	case o.Area() == nil:
+		return []string{fmt.Sprintf("%s has no area, so its launches, new wallets and blocks will always need every area that holds a founding shard; "+
+			"to avoid that, create a brand with --area instead, which needs the command of v0.7.0 or later", o.Operator)}
+	case !slices.ContainsFunc(s.Registry.State().Operators(), otherInArea):
+		return []string{"the verifiers of v0.6.0 and older cannot read the ledger once a brand has an area, so tell all of the cluster's auditors to use a later release"}
+	}
 	return nil
 }
 

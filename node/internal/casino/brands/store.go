@@ -175,7 +175,7 @@ func (s *Store) Commit(ctx context.Context, c Change) (_ Committed, err error) {
 			return Committed{}, err
 		}
 		warnings, err := s.reviewJackpots(ctx, stored, next, c.Request)
-		warnings = append(warnings, s.adapterWarnings(next, c.Request)...)
+		warnings = slices.Concat(warnings, s.adapterWarnings(next, c.Request), s.areaWarnings(next, c.Request))
 		if err != nil || next == stored {
 			return Committed{Profile: next, warnings: &warnings, unchanged: true}, err
 		}

@@ -74,6 +74,9 @@ func (s *Service) Status(ctx context.Context, req *edgereelv1.StatusRequest) (*e
 		}
 	}
 	res.ShardIds = shards.ServingIDs()
+	if res.Areas = describeAreas(shards); len(res.GetAreas()) > 0 {
+		res.Directories = describeDirectories(shards, s.Config.Operators, s.Roster.Registry.State().Operators(), gateway.AuditedOperator(ctx))
+	}
 	res.RevokedNodes = s.Keys.View().RevokedNodes()
 	if req.GetWithMetrics() {
 		var err error

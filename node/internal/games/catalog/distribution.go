@@ -2,11 +2,13 @@ package catalog
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/edgereel/edgereel/api"
+	"github.com/edgereel/edgereel/internal/cluster/placement"
 	"github.com/edgereel/edgereel/internal/cluster/replica"
 	"github.com/edgereel/edgereel/internal/util/wait"
 	"github.com/edgereel/edgereel/node/config"
@@ -34,29 +36,66 @@ type Distribution struct {
 	Releases *releases.Service
 	Blobs    *blobs.Store
 	Now      func() time.Time
+	// Placement returns the current placement.
+	Placement func() *placement.Placement
 	// TablesActivated reports whether the cluster can no longer return to v0.3.0.
 	TablesActivated func() bool
 }
 
 // awaitFiles waits until a majority of the registry's voters can run a release, or serve a
-// revision. If only one node had the files, losing that node would make the game unplayable.
+// revision. If only one node had the files, losing that node would make the game unplayable. The
+// same goes for an area without them that is then cut off, so it waits for each connected area too.
 func (d Distribution) awaitFiles(ctx context.Context, r *registry.Release) error {
 	what, has := "module", d.hasModule
 	if r.Revises() != "" {
 		what, has = "files", d.hasRevision
 	}
-	voters := d.Roster.RegistryVoters()
 	until := d.Now().Add(distributionTimeout)
 	for {
-		count := countVoters(ctx, voters, func(ctx context.Context, voter string) bool { return has(ctx, voter, r) })
-		if count > len(voters)/2 {
+		wanted := d.wantedCopies()
+		var asking sync.WaitGroup
+		for _, c := range wanted {
+			asking.Go(func() {
+				c.found = countVoters(ctx, c.voters, c.needed, func(ctx context.Context, voter string) bool { return has(ctx, voter, r) })
+			})
+		}
+		asking.Wait()
+		short := slices.IndexFunc(wanted, func(c *copies) bool { return c.found < c.needed })
+		if short < 0 {
 			return nil
 		}
-		if !d.Now().Before(until) || ctx.Err() != nil {
-			return api.Refuse("module_not_spread", "%d of %d nodes have the %s of %s %s, but a majority is required", count, len(voters), what, r.Game, r.Version)
+		if c := wanted[short]; !d.Now().Before(until) || ctx.Err() != nil {
+			return api.Refuse("module_not_spread", "%d of %d %s have the %s of %s %s, but %d must", c.found, len(c.voters), c.name, what, r.Game, r.Version, c.needed)
 		}
 		wait.For(ctx, distributionPoll)
 	}
+}
+
+// copies counts the voters of a set that have a release's files.
+type copies struct {
+	name          string
+	voters        []string
+	needed, found int
+}
+
+// wantedCopies asks for a majority of the registry's voters, and for half of the live voters of each
+// area in which this node sees the quorum of a shard. Other areas fetch the files when they return.
+func (d Distribution) wantedCopies() []*copies {
+	voters := d.Roster.RegistryVoters()
+	wanted := []*copies{{name: "nodes", voters: voters, needed: len(voters)/2 + 1}}
+	p, alive := d.Placement(), append(d.Roster.AlivePeers(), d.Config.Node)
+	for _, area := range p.Areas.Names() {
+		var serving []string
+		for _, shard := range p.ShardsIn(area) {
+			all := p.Group(shard).Voters
+			if live := slices.DeleteFunc(slices.Clone(all), func(node string) bool { return !slices.Contains(alive, node) }); 2*len(live) > len(all) {
+				serving = append(serving, live...)
+			}
+		}
+		serving = slices.Compact(slices.Sorted(slices.Values(serving)))
+		wanted = append(wanted, &copies{name: "live voters of area " + area, voters: serving, needed: (len(serving) + 1) / 2})
+	}
+	return wanted
 }
 
 // hasModule assumes that a voter has the module if it is too old to answer the query.
@@ -69,15 +108,15 @@ func (d Distribution) hasModule(ctx context.Context, voter string, r *registry.R
 }
 
 // countVoters asks all voters at once, and counts those for which has returns true. It stops at
-// a majority, so that a region that is down delays nothing.
-func countVoters(ctx context.Context, voters []string, has func(ctx context.Context, voter string) bool) int {
+// the needed number, so that a region that is down delays nothing.
+func countVoters(ctx context.Context, voters []string, needed int, has func(ctx context.Context, voter string) bool) int {
 	ctx, cancel := context.WithTimeout(ctx, distributionCallTimeout)
 	defer cancel()
 	var count atomic.Int32
 	var asking sync.WaitGroup
 	for _, voter := range voters {
 		asking.Go(func() {
-			if has(ctx, voter) && int(count.Add(1)) > len(voters)/2 {
+			if has(ctx, voter) && int(count.Add(1)) >= needed {
 				cancel()
 			}
 		})

@@ -1,0 +1,53 @@
+import { groupBy } from "./api";
+import { backupOf } from "./backup";
+import type { GetBackupResponse, StatusResponse } from "./schema";
+
+const distinct = <T>(items: T[]) => [...new Set(items)];
+
+/** Describes each area by the rules of `edgereel cluster status`. Nodes of v0.7.0 name no brands. */
+export function areasOf(answers: StatusResponse[], backups: GetBackupResponse[]) {
+  const members = answers.flatMap((a) => a.members);
+  const areaOf = (node: string) => members.find((m) => m.node === node && m.area)?.area ?? "";
+  const isAlive = (node: string) => members.some((m) => m.node === node && m.state === "alive");
+  const replicas = answers.flatMap((a) => a.shards);
+  const listed = answers.flatMap((a) => a.areas ?? []);
+  const registry = answers.toSorted((a, b) => Number(b.registry?.registrySeq) - Number(a.registry?.registrySeq));
+  const groups = [
+    ...groupBy(replicas, (r) => r.shard).map(([shard, all]) => ({ shard, ...(all.find((r) => r.health) ?? all[0]) })),
+    { shard: 0, ...(registry.find((a) => a.registry?.health) ?? registry[0])?.registry },
+  ];
+  return distinct(members.flatMap((m) => m.area || []))
+    .sort()
+    .map((area) => {
+      const outside = (node: string) => areaOf(node) !== area;
+      const atHome = replicas.filter((r) => members.some((m) => m.region === r.homeRegion && m.area === area));
+      const shards = distinct([
+        ...listed.flatMap((a) => (a.area === area ? a.shards : [])),
+        ...atHome.map((r) => r.shard),
+      ]).sort((a, b) => a - b);
+      const alsoStops = groups
+        .filter(({ shard, voters = [], health }) => {
+          const ails = (node: string) => !isAlive(node) || health?.voters.some((v) => v.node === node && v.problem);
+          const left = voters.filter((node) => outside(node) && !ails(node));
+          return !shards.includes(shard) && !voters.every(outside) && 2 * left.length <= voters.length;
+        })
+        .map((g) => g.shard);
+      const brands = answers
+        .flatMap((a) => a.directories ?? [])
+        .flatMap((d) => (d.shards.some((s) => shards.includes(s) || alsoStops.includes(s)) ? d.brands : []));
+      const own = answers.filter((a) => !outside(a.node));
+      const isLinked = (a: StatusResponse) =>
+        (a.registry?.leader && groups.some((g) => g.voters?.includes(a.node))) ||
+        a.members.some((m) => m.state === "alive" && m.roles.includes("voter") && outside(m.node));
+      const cutOff = own.length > 0 && !own.some(isLinked) && groups.at(-1)?.voters?.some(outside);
+      const up = members.some((m) => m.area === area && m.state === "alive");
+      return {
+        area,
+        state: cutOff ? "cut off" : up ? "connected" : "unreachable",
+        shards,
+        alsoStops,
+        brands: listed.length > 0 ? distinct(brands).sort() : undefined,
+        backup: backupOf(backups, area, shards),
+      };
+    });
+}
