@@ -1,6 +1,7 @@
 package campaign
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -34,7 +35,8 @@ type Piece struct {
 func (p Piece) Check() error {
 	switch p.Stack {
 	case Whole:
-		return plan.Check(p.Faults, Whole, wholeConfig(p).Cluster.Shards)
+		cfg := wholeConfig(p)
+		return cmp.Or(plan.Check(p.Faults, Whole, cfg.Cluster.Shards), cfg.CheckLosses())
 	case Shards:
 		return plan.Check(p.Faults, Shards, max(shardsConfig(p).Cluster.Shards, 1))
 	default:

@@ -27,6 +27,9 @@ func wholeConfig(p Piece) sim.Config {
 	if p.hasFault(sim.KillAtWin, sim.UnevenRestore) {
 		cfg.Players, cfg.SeamlessPlayers, cfg.Think = 4, 4, time.Second // each brand needs winners on each shard
 	}
+	if p.losesAreas() {
+		cfg.LosesAreas, cfg.Jackpots, cfg.Players, cfg.SeamlessPlayers = true, true, 3, 3 // each brand has a wallet in each area
+	}
 	if p.hasFault(sim.Far) {
 		cfg.Cluster.Heartbeat = 0 // use the default timeouts; long ones would tolerate the added latency
 	}
@@ -44,7 +47,12 @@ func (p Piece) onContinents() bool {
 // inAreas selects six or nine whole nodes in areas for a sixth of the seeds. The faults that no seed
 // draws are written for three nodes.
 func (p Piece) inAreas() bool {
-	return p.Seed/512%6 == 5 && !p.hasFault(sim.Far, sim.KillAtWin, sim.UnevenRestore, sim.Clone, sim.Rewind)
+	return p.hasFault(sim.LoseArea) || p.Seed/512%6 == 5 && !p.hasFault(sim.Far, sim.KillAtWin, sim.UnevenRestore, sim.Clone, sim.Rewind)
+}
+
+// losesAreas selects half of the seeds with areas.
+func (p Piece) losesAreas() bool {
+	return p.hasFault(sim.LoseArea) || p.inAreas() && p.Seed/512%12 == 11
 }
 
 func (p Piece) hasFault(kinds ...sim.Kind) bool {

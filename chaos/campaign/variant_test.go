@@ -29,3 +29,15 @@ func TestVariant_Areas(t *testing.T) {
 		}
 	}
 }
+
+func TestVariant_LosesAreas(t *testing.T) {
+	for seed, want := range map[uint64]bool{1: false, 2696: false, 5632: true, 5633: true} {
+		p := Piece{Stack: Whole, Seed: seed, Virtual: time.Hour}
+		if wholeConfig(p).LosesAreas != want {
+			t.Errorf("seed %d: want the loss of areas to be %v", seed, want)
+		}
+		if p.Faults = []sim.Fault{{Kind: sim.LoseArea, Shard: 4}}; !wholeConfig(p).Jackpots || p.Check() != nil {
+			t.Errorf("seed %d: a written plan gets %+v, %v", seed, wholeConfig(p), p.Check())
+		}
+	}
+}

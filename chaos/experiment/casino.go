@@ -2,6 +2,7 @@ package experiment
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"strconv"
@@ -9,6 +10,7 @@ import (
 	"time"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/chaos/internal/undone"
 	"github.com/edgereel/edgereel/chaos/processes"
 	"github.com/edgereel/edgereel/chaos/scenario"
 	"github.com/edgereel/edgereel/client"
@@ -47,14 +49,14 @@ func openCasino(dir string, seed uint64) (c *casino, err error) {
 }
 
 // register creates the seamless operator.
-func (c *casino) register(ctx context.Context, cluster *processes.Cluster, access client.Config, adminToken string) error {
+func (c *casino) register(ctx context.Context, cluster *processes.Cluster, access client.Config, adminToken, area string) error {
 	admin, err := client.New(ctx, access)
 	if err != nil {
 		return fmt.Errorf("reach the cluster: %w", err)
 	}
 	defer func() { _ = admin.Close() }()
 	_, err = admin.Operator(adminToken).SetBrand(ctx, &edgereelv1.SetBrandRequest{
-		Operator: seamlessOperator, Create: true, Seamless: true, Jurisdiction: new("test"), Reason: "chaos run",
+		Operator: seamlessOperator, Create: true, Seamless: true, Area: area, Jurisdiction: new("test"), Reason: "chaos run",
 	})
 	if err != nil {
 		return fmt.Errorf("create the seamless operator: %w", err)
@@ -98,8 +100,12 @@ type casinoBooks struct {
 // saveCasinoBooks waits for the outboxes to empty, and saves what the casino has booked.
 func (r *run) saveCasinoBooks(ctx context.Context, f runDir) error {
 	r.cfg.Progress("waiting for the outboxes to empty")
+	var unsettled error
+	if in, own := r.stage.(*spawned); own && len(r.timeline.Losses) > 0 {
+		unsettled = undone.SettleBets(ctx, r.client, in.cluster.Issuer(), seamlessOperator, r.casino.server.Entries())
+	}
 	left, err := testcasino.Drain(ctx, r.client.Operator(r.casino.token))
-	if err != nil {
+	if err = errors.Join(unsettled, err); err != nil {
 		r.event(Event{Kind: EventTrouble, Text: err.Error()})
 		return nil //nolint:nilerr // the ledger can still be verified
 	}

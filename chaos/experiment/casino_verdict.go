@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"slices"
 
+	"github.com/edgereel/edgereel/chaos/internal/undone"
 	"github.com/edgereel/edgereel/chaos/scenario"
 	"github.com/edgereel/edgereel/internal/casino/sandbox"
 	"github.com/edgereel/edgereel/internal/chaos/testcasino"
@@ -45,7 +46,9 @@ func (e *evidence) compareCasino(ctx context.Context) (*Seamless, error) {
 	if err != nil {
 		return nil, err
 	}
-	return newSeamless(ledger, e.casino), nil
+	books := *e.casino
+	books.Entries = undone.SetAside(e.timeline.Losses, ledger, books.Entries, e.timeline.PlayerShards)
+	return newSeamless(ledger, &books), nil
 }
 
 func newSeamless(ledger *testcasino.Ledger, books *casinoBooks) *Seamless {

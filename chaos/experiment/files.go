@@ -10,6 +10,7 @@ import (
 
 	"github.com/edgereel/edgereel/chaos/history"
 	"github.com/edgereel/edgereel/chaos/internal/prizes"
+	"github.com/edgereel/edgereel/chaos/internal/undone"
 	"github.com/edgereel/edgereel/chaos/load"
 	"github.com/edgereel/edgereel/chaos/scenario"
 	"github.com/edgereel/edgereel/chaos/verify"
@@ -70,6 +71,9 @@ type Timeline struct {
 	Observed Layout `json:"observed,omitzero"`
 	// Ports is set for an existing cluster. It is missing up to v0.7.0.
 	Ports []Port `json:"ports,omitempty"`
+	// Losses has an entry for each area that was restored. PlayerShards then has each player's shard.
+	Losses       []undone.Loss     `json:"losses,omitempty"`
+	PlayerShards map[string]uint32 `json:"player_shards,omitempty"`
 }
 
 // Kinds of events.

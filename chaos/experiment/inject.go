@@ -68,6 +68,7 @@ func injectors() map[string]injector {
 		m[name] = injectLink
 	}
 	m[faults.DiskHang] = injectHungDisk
+	m[faultLoseArea] = injectLoseArea
 	m["flap"] = injectFlap
 	m[faultWallet] = injectUnreliableWallet
 	m["dead_forwarder"] = injectDeadForwarder

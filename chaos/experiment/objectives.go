@@ -1,16 +1,25 @@
 package experiment
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
+	"github.com/edgereel/edgereel/chaos/internal/undone"
 	"github.com/edgereel/edgereel/chaos/scenario"
+)
+
+const (
+	othersNeverFail = "others_never_fail"
+	// callBudget is the default of client.Config.Budget.
+	callBudget = 15 * time.Second
 )
 
 // Objective is one limit of the scenario's slo section, with what the run measured.
 type Objective struct {
-	Name     string  `json:"name"` // rto_p99, rto_max, leaderless, others_p99 or handshakes_per_player
-	Unit     string  `json:"unit"` // ms, times or handshakes
+	Name     string  `json:"name"` // rto_p99, rto_max, leaderless, others_p99, others_never_fail or handshakes_per_player
+	Unit     string  `json:"unit"` // ms, times, calls or handshakes
 	Limit    float64 `json:"limit"`
 	Measured float64 `json:"measured"`
 	// Examined is false if the run had nothing to measure. The objective is then not met.
@@ -28,12 +37,13 @@ func (r *Result) objectives(slo scenario.SLO) []Objective {
 		r.recoveryObjective("rto_max", slo.RTOMax, r.RTO.MaxMS, "up to %.0f ms"),
 		r.Timeline.leaderlessObjective(time.Duration(slo.Leaderless)),
 		r.Others.objective(slo.OthersP99),
+		r.failuresObjective(),
 		r.handshakesObjective(slo.HandshakesPerPlayer),
 	} {
 		if o.Met = o.Examined && o.Measured <= o.Limit; o.Met {
 			o.Reason = ""
 		}
-		if o.Limit > 0 {
+		if o.Limit > 0 || o.Name == othersNeverFail && slo.OthersNeverFail {
 			set = append(set, o)
 		}
 	}
@@ -70,6 +80,28 @@ func (m Others) objective(limit float64) Objective {
 	default:
 		o.Examined, o.Measured = true, m.FaultP99MS/m.QuietP99MS
 		o.Reason = fmt.Sprintf("players whose shard kept its majority waited %.0f ms in the 99th percentile, %.0f ms before the faults; %g times as long is allowed", m.FaultP99MS, m.QuietP99MS, limit)
+	}
+	return o
+}
+
+// failuresObjective counts the writes that were sent during a fault to a shard that it left a quorum,
+// and were not served. The history merges a call that has timed out with its retry.
+func (r *Result) failuresObjective() Objective {
+	o := Objective{Name: othersNeverFail, Unit: "calls", Reason: "no call went to a shard with a quorum while a fault lasted"}
+	shards, healed := undone.Shards(r.Records), r.Timeline.healed()
+	for i := range r.Records {
+		rec := &r.Records[i]
+		spared := func(e Event) bool {
+			lasted := period{e.AtNS, healed[e.ID]}
+			return e.Kind == EventInject && lasted.has(rec.CallNS) && !slices.ContainsFunc(r.maybeNoQuorum[shards[rec.Wallet]], lasted.overlaps)
+		}
+		if !rec.Mutating() || !slices.ContainsFunc(r.Timeline.Events, spared) {
+			continue
+		}
+		if o.Examined = true; !served(rec) || time.Duration(rec.ReturnNS-rec.CallNS) >= callBudget {
+			o.Measured++
+			o.Reason = fmt.Sprintf("%.0f calls failed in shards that had a quorum, such as a %s of wallet %s: %s", o.Measured, rec.Kind, rec.Wallet, cmp.Or(rec.Code, "it timed out"))
+		}
 	}
 	return o
 }

@@ -38,6 +38,10 @@ func (r *run) startPlayers(ctx context.Context) <-chan error {
 	}
 	cfg, l := r.workload(group, seats, r.game()), r.cfg.Scenario.Load
 	defer r.startBanking(ctx, cfg)
+	if in, own := r.stage.(*spawned); own && in.backup.Enabled() {
+		go func() { done <- r.playThroughLosses(ctx, cfg) }()
+		return done
+	}
 	if !l.OwnClients {
 		go func() { done <- usual(ctx, cfg) }()
 		return done

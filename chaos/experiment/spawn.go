@@ -34,6 +34,8 @@ type spawned struct {
 	collector *collector
 	// scratch is the temporary directory for the cluster and for disk copies.
 	scratch string
+	// backup is set if the scenario uses lose_area.
+	backup config.Backup
 
 	stopped, paused holds
 }
@@ -66,6 +68,11 @@ func (r *run) spawn(ctx context.Context) (err error) {
 		}
 		traces = in.collector.url
 	}
+	if has(faultLoseArea) {
+		if err = in.openBackup(); err != nil {
+			return err
+		}
+	}
 	var wallets []config.SeamlessWallet
 	if r.cfg.Scenario.Load.Seamless {
 		if r.casino, err = openCasino(in.scratch, r.cfg.Seed); err != nil {
@@ -80,7 +87,8 @@ func (r *run) spawn(ctx context.Context) (err error) {
 	in.cluster, err = processes.New(processes.Config{
 		Name: spawnedName, Dir: filepath.Join(in.scratch, "cluster"), Executable: r.cfg.Executable, Regions: t.Regions, Nodes: t.Nodes, Shards: t.Shards,
 		Faults: NeedsFaults(r.cfg.Scenario), Collector: traces, RTPMargin: margin, Spread: t.Spread, Areas: t.Areas, TCP: has("block_udp"), GamesURL: gamesURL,
-		Apart: has("join_twice") || has("replaced_node") || has("key_service_down") || has(faultGrow), Spares: has(faultGrow), SeamlessWallets: wallets,
+		Apart:  has("join_twice") || has("replaced_node") || has("key_service_down") || has(faultGrow) || has(faultLoseArea),
+		Spares: has(faultGrow), Backup: in.backup, SeamlessWallets: wallets,
 		Rand: rand.New(rand.NewPCG(r.cfg.Seed, 1)), //nolint:gosec // not security-sensitive
 	})
 	if err != nil {
@@ -112,7 +120,8 @@ func (r *run) connect(ctx context.Context, in *spawned) (err error) {
 	}
 	r.access, r.stage = client.Config{Nodes: in.cluster.ClientNodes(), CA: roots}, in
 	if r.casino != nil {
-		return r.casino.register(ctx, in.cluster, r.access, r.token)
+		t := r.cfg.Scenario.Target
+		return r.casino.register(ctx, in.cluster, r.access, r.token, t.AreaOf(t.Regions[len(t.Regions)-1]))
 	}
 	return nil
 }

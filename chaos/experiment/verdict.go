@@ -11,6 +11,7 @@ import (
 	"github.com/edgereel/edgereel/chaos/history"
 	"github.com/edgereel/edgereel/chaos/internal/prizes"
 	"github.com/edgereel/edgereel/chaos/internal/stats"
+	"github.com/edgereel/edgereel/chaos/internal/undone"
 	"github.com/edgereel/edgereel/chaos/load"
 	"github.com/edgereel/edgereel/chaos/scenario"
 	"github.com/edgereel/edgereel/chaos/verify"
@@ -68,6 +69,8 @@ type Result struct {
 	Gaps       Gaps        `json:"gaps"`
 	Others     Others      `json:"others"`
 	RPO        RPO         `json:"rpo"`
+	// Undone counts the operations in RPO that the restore of an area was allowed to lose.
+	Undone int `json:"undone,omitempty"`
 	// Revealed counts the game steps that the verifier replayed from a published
 	// server seed. Unrevealed counts the steps whose seed is still secret.
 	Revealed   int             `json:"revealed"`
@@ -114,7 +117,7 @@ type Invariant struct {
 }
 
 // RPO measures the acknowledged operations that are missing from the ledger. It must
-// be 0.
+// be 0, apart from Result.Undone.
 type RPO struct {
 	Operations  int   `json:"operations"`
 	AmountMinor int64 `json:"amount_minor"`
@@ -153,8 +156,13 @@ func (e *evidence) judge(ctx context.Context) (*Result, error) {
 	r.measureQuorum(e)
 	r.others()
 	if len(e.copies) > 0 {
+		kept, lost := undone.History(e.timeline.Losses, e.records)
+		for _, amountMinor := range amountsOf(lost) {
+			r.Undone++
+			r.RPO = RPO{Operations: r.Undone, AmountMinor: r.RPO.AmountMinor + amountMinor}
+		}
 		report, err := verify.Ledger(ctx, verify.Config{
-			Copies: e.copies, History: e.records, Complete: true, Opened: true, Alone: e.cluster().Own, Modules: modulesOf(e.scenario),
+			Copies: e.copies, History: kept, Complete: true, Opened: true, Alone: e.cluster().Own, Modules: modulesOf(e.scenario),
 			Refusals: e.environment.Runner != "", // an older run keeps its verdict
 		})
 		if err != nil {
@@ -166,7 +174,7 @@ func (e *evidence) judge(ctx context.Context) (*Result, error) {
 			return nil, err
 		}
 		if e.scenario.Load.Jackpots {
-			if r.Jackpots, err = prizes.Count(ctx, e.copies, report, e.records, e.timeline.Pots); err != nil {
+			if r.Jackpots, err = prizes.Count(ctx, e.copies, report, kept, e.timeline.Pots); err != nil {
 				return nil, err
 			}
 		}

@@ -22,7 +22,8 @@ type persistence struct {
 // again reports, after a pause, whether to repeat a call that returned err.
 func (p *persistence) again(ctx context.Context, err error) bool {
 	effect := client.EffectOf(err)
-	if p.grace <= 0 || effect == client.Applied || effect == client.NotApplied || client.CodeOf(err) == client.CodeCommitmentBroken {
+	hopeless := client.CodeOf(err) == client.CodeCommitmentBroken || client.CodeOf(err) == "token_revoked"
+	if p.grace <= 0 || effect == client.Applied || effect == client.NotApplied || hopeless {
 		return false
 	}
 	select {

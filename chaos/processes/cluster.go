@@ -61,6 +61,8 @@ type Config struct {
 	GamesURL string
 	// Traffic sets traffic in node.yaml.
 	Traffic config.Traffic
+	// Backup sets backup in node.yaml.
+	Backup config.Backup
 	// Rand is the source of randomness for the link proxy.
 	Rand   *rand.Rand
 	Logger *slog.Logger
@@ -169,6 +171,9 @@ func (c *Cluster) ClientNodes() []client.Node {
 func (c *Cluster) OperatorToken(roles []string, life time.Duration) (string, error) {
 	return c.TokenOf(operatorName, roles, life)
 }
+
+// Issuer signs tokens of any kind.
+func (c *Cluster) Issuer() token.Issuer { return c.issuer }
 
 // TokenOf issues a token with the given roles for any operator.
 func (c *Cluster) TokenOf(operator string, roles []string, life time.Duration) (string, error) {

@@ -24,6 +24,8 @@ type member struct {
 	real, front, admin netip.AddrPort
 	dir                string
 	spare              bool
+	// env has the settings that its node.yaml lacks.
+	env []string
 }
 
 func (m *member) logFile() string { return filepath.Join(m.dir, "node.log") }
@@ -69,6 +71,7 @@ func (c *Cluster) files() error {
 		Operators: []config.Operator{{ID: operatorName, Jurisdiction: "test", Area: target.AreaOf(c.cfg.Regions[0])}},
 		Raft:      c.cfg.Raft,
 		Traffic:   c.cfg.Traffic,
+		Backup:    c.cfg.Backup,
 		Browser:   config.Browser{GamesURL: c.cfg.GamesURL},
 		Limits:    config.Limits{RTPMargin: c.cfg.RTPMargin},
 		Faults:    config.Faults{Enabled: c.cfg.Faults},

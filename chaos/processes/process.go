@@ -40,7 +40,7 @@ func (c *Cluster) Start(name string) error {
 			if err := c.links.Shut(m.name); err != nil {
 				c.cfg.Logger.Warn("cannot close the proxy port of an exited node", "node", m.name, "error", err)
 			}
-		})
+		}, m.env...)
 	}
 	if err != nil {
 		return fmt.Errorf("start %s: %w", name, err)

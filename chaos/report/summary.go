@@ -114,6 +114,7 @@ var objectiveTitles = map[string]string{
 	"rto_max":               "Longest recovery time",
 	"leaderless":            "Longest time without a leader",
 	"others_p99":            "Growth of p99 latency in shards with a quorum",
+	"others_never_fail":     "Failed calls in shards with a quorum",
 	"handshakes_per_player": "Handshakes per player after a fault",
 }
 
@@ -126,9 +127,13 @@ func objectiveRows(r *experiment.Result) (rows []objectiveRow) {
 		}
 		rows = append(rows, objectiveRow{objectiveTitles[o.Name], o.Name, fmt.Sprintf("at most %.10g %s", o.Limit, o.Unit), measured, o.Examined, o.Met})
 	}
+	lossLimit := "0"
+	if len(r.Timeline.Losses) > 0 {
+		lossLimit = "the last seconds of a lost area"
+	}
 	rows = append(rows, objectiveRow{
-		Title: "Acknowledged writes that were lost (RPO)", Limit: "0", Measured: fmt.Sprintf("%d of %d", r.RPO.Operations, r.Acknowledged),
-		Examined: len(r.Invariants) > 0 && r.Acknowledged > 0, Met: r.RPO.Operations == 0,
+		Title: "Acknowledged writes that were lost (RPO)", Limit: lossLimit, Measured: fmt.Sprintf("%d of %d", r.RPO.Operations, r.Acknowledged),
+		Examined: len(r.Invariants) > 0 && r.Acknowledged > 0, Met: r.RPO.Operations == r.Undone,
 	})
 	if r.Played == nil {
 		return rows

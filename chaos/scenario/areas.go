@@ -45,6 +45,21 @@ func (c *checker) areas() {
 	}
 }
 
+// areaLosses checks the steps that lose an area.
+func (c *checker) areaLosses() {
+	for _, step := range c.Method {
+		switch area, disks := step.Select.Area, step.With["disks"]; {
+		case step.Fault != "lose_area":
+		case area == "" || step.Select != Selector{Area: area} || disks != "2" && disks != "3":
+			c.bad(step.line, "fault lose_area takes one whole area, such as select: area=us, and 2 or 3 disks")
+		case len(c.Target.Areas) < 3 && area == c.Target.AreaOf(c.Target.Regions[0]):
+			c.bad(step.line, "area %s has the whole registry, so it cannot be restored alone; lose another area, or have three", area)
+		case !c.BlastRadius.AwaitReturn || c.Load.OwnClients:
+			c.bad(step.line, "fault lose_area needs blast_radius.await_return, and cannot be used with load.own_clients")
+		}
+	}
+}
+
 // areaIn returns the only area that a selector can match, or "".
 func (c *checker) areaIn(s Selector) string {
 	for _, m := range c.Target.Members() {

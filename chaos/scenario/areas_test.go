@@ -27,3 +27,21 @@ func TestAreas(t *testing.T) {
 		}
 	}
 }
+
+func TestAreas_Losses(t *testing.T) {
+	_, text, err := Ready("areas-restore")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range []struct{ old, new, want string }{
+		{"area=us", "region=us-east", "takes one whole area"},
+		{"area=us", "area=us & count=2", "takes one whole area"},
+		{"disks: 2", "disks: 1", "2 or 3 disks"},
+		{"    eu: [eu-west, eu-central, eu-north]\n", "", "area ap has the whole registry"},
+		{", await_return: true", "", "needs blast_radius.await_return"},
+	} {
+		if _, err := Parse("areas.yaml", []byte(strings.Replace(string(text), c.old, c.new, 1))); !strings.Contains(fmt.Sprint(err), c.want) {
+			t.Errorf("with %s: %v, want %q", c.new, err, c.want)
+		}
+	}
+}

@@ -62,6 +62,7 @@ func (s *Scenario) check() []Problem {
 	if len(c.problems) == 0 {
 		c.radius()
 		c.growth()
+		c.areaLosses()
 		c.seamless()
 		c.jackpots()
 		c.ownClients()

@@ -224,6 +224,7 @@ func diskFaults() []Fault {
 		{Name: "replaced_node", Lasts: true, Downs: true, Refused: true},
 		{Name: "key_service_down", Lasts: true, Downs: true},
 		{Name: "clone", Lasts: true, Params: map[string]Param{"age": {SortDuration, "3s"}}, Ahead: "age"},
+		{Name: "lose_area", Lasts: true, Downs: true, Params: map[string]Param{"disks": {SortCount, "3"}}},
 		{Name: "lose_disk", Lasts: true, Downs: true, Refused: true},
 		{
 			Name: "old_disk", Lasts: true, Downs: true, Refused: true,

@@ -151,7 +151,8 @@ type Heal struct {
 }
 
 // SLO holds the objectives that a run must meet in addition to the invariants. There
-// is no setting for data loss (RPO), because no acknowledged operation may be lost.
+// is no setting for data loss (RPO), because no acknowledged operation may be lost,
+// except in the last seconds before a lose_area.
 type SLO struct {
 	// RTOP99 and RTOMax limit the 99th percentile and the maximum of the recovery times, of which
 	// there is one for each player and fault. They are unlimited by default.
@@ -163,6 +164,9 @@ type SLO struct {
 	// OthersP99 is the factor by which p99 latency may grow during the faults for
 	// players whose shard keeps its quorum.
 	OthersP99 float64 `yaml:"others_p99"`
+	// OthersNeverFail requires that no game request or payment fails during a fault, in the
+	// shards that keep their quorum.
+	OthersNeverFail bool `yaml:"others_never_fail"`
 	// HandshakesPerPlayer limits the QUIC and TCP handshakes that players with their own clients
 	// start during a fault or the 25 s after its start. The default, 0, sets no limit.
 	HandshakesPerPlayer float64 `yaml:"handshakes_per_player"`

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -15,13 +16,14 @@ import (
 	"time"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/api/token"
+	"github.com/edgereel/edgereel/chaos/history"
+	"github.com/edgereel/edgereel/chaos/internal/undone"
 	"github.com/edgereel/edgereel/chaos/load"
+	"github.com/edgereel/edgereel/chaos/verify"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/internal/casino/pam"
 	"github.com/edgereel/edgereel/internal/casino/sandbox"
 	"github.com/edgereel/edgereel/internal/chaos/testcasino"
-	"github.com/edgereel/edgereel/internal/cluster/provision"
 	"github.com/edgereel/edgereel/internal/util/wait"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/wallet"
@@ -128,15 +130,10 @@ func (k *casino) openSeats(ctx context.Context, c *Cluster, reach *client.Client
 	if err != nil {
 		return nil, fmt.Errorf("create the seamless operator: %w", err)
 	}
-	issuer, err := c.made.Tokens()
+	operator, err := c.operator(reach, seamlessOperator)
 	if err != nil {
 		return nil, err
 	}
-	text, err := issuer.Operator(seamlessOperator, []string{token.RoleOperator}, provision.CertificateLife)
-	if err != nil {
-		return nil, err
-	}
-	operator := reach.Operator(text)
 	euro, _ := wallet.LookUpCurrency(currency)
 	for i := range count {
 		player := fmt.Sprintf("seamless-%d", i+1)
@@ -158,9 +155,15 @@ func (k *casino) openSeats(ctx context.Context, c *Cluster, reach *client.Client
 }
 
 // drainOutboxes heals the casino's network, and waits until no replica has an item left.
-func (r *Result) drainOutboxes(ctx context.Context, c *Cluster) {
+func (r *Result) drainOutboxes(ctx context.Context, c *Cluster, reach *client.Client) {
 	c.casino.network.SetShare(0)
 	wait.For(ctx, sandbox.MaxDelay) // for the requests that are on their way
+	if len(r.losses) > 0 {
+		issuer, err := c.made.Tokens()
+		if err = errors.Join(err, undone.SettleBets(ctx, reach, issuer, seamlessOperator, c.casino.books.Entries())); err != nil {
+			r.violation("%v", err)
+		}
+	}
 	var left []wallet.Outbox
 	for began := time.Now(); time.Since(began) < drainLimit; wait.For(ctx, time.Second) {
 		left = nil
@@ -180,22 +183,17 @@ func (r *Result) drainOutboxes(ctx context.Context, c *Cluster) {
 }
 
 // compareCasino compares the casino's own books with the journals.
-func (r *Result) compareCasino(ctx context.Context, c *Cluster, asker *client.Client) {
-	var nodes []*client.NodeCaller
-	for _, m := range c.members {
-		node, err := asker.Node(m.Name, c.OperatorToken())
-		if err != nil {
-			r.violation("%v", err)
-			return
-		}
-		nodes = append(nodes, node)
-	}
+func (r *Result) compareCasino(ctx context.Context, c *Cluster, people *workload, nodes []verify.Node, records []history.Record) {
 	ledger, err := testcasino.ReadLedger(ctx, nodes)
 	if err != nil {
 		r.violation("the seamless rounds cannot be read: %v", err)
 		return
 	}
-	books := ledger.Compare(c.casino.books.Entries())
+	shards := undone.Shards(records)
+	for _, seat := range people.seamless {
+		shards[seat.Player] = shards[seat.Wallet]
+	}
+	books := ledger.Compare(undone.SetAside(r.losses, ledger, c.casino.books.Entries(), shards))
 	if r.CasinoRounds, r.CasinoRefunds = books.Rounds, books.Refunds; r.CasinoRounds == 0 {
 		r.violation("no seamless round was played")
 	}

@@ -11,7 +11,7 @@ import (
 // released constant resolves to itself.
 func TestCatalog_MatchesKinds(t *testing.T) {
 	implemented, listed := map[Kind]bool{}, map[Kind]bool{}
-	for _, kind := range append(cards(), Clone, Far, Rewind, KillAtWin, UnevenRestore) {
+	for _, kind := range append(cards(), Clone, Far, Rewind, KillAtWin, UnevenRestore, LoseArea) {
 		implemented[kind] = true
 		if f, err := (Fault{Kind: kind, Shard: 1}).Resolve(stackName, 1); err != nil || f.Kind != kind {
 			t.Errorf("%q resolves to %q, %v", kind, f.Kind, err)

@@ -84,8 +84,8 @@ type ClusterConfig struct {
 	// backedUp adds a backup. restoreFrom, if set, is the backup that the cluster starts from.
 	backedUp    bool
 	restoreFrom *backupDir
-	// clockFaults adds a backup that a wrong clock could harm.
-	clockFaults bool
+	// briefBackup adds a backup with the default interval, and a retention that a wrong clock exceeds.
+	briefBackup bool
 }
 
 func (cfg *ClusterConfig) setDefaults() {

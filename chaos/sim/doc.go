@@ -12,6 +12,7 @@
 //   - the recorded outcomes replay identically;
 //   - a seamless casino's own books agree with the ledger, and its outboxes are empty;
 //   - every jackpot contribution is in its pot, and each winner got the displayed pot once;
+//   - the restore of an area lost at most its last seconds, and no call failed elsewhere;
 //   - the cluster recovered from every fault without intervention.
 //
 // A seed determines the faults and the workload. It determines goroutine scheduling

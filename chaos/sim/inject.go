@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/edgereel/edgereel/chaos/internal/undone"
 	"github.com/edgereel/edgereel/internal/util/wait"
 )
 
@@ -33,11 +34,19 @@ type Injected struct {
 	// shards that were held at it.
 	WinStep string
 	Winners int
+	// OtherCalls counts the calls outside the area of a LoseArea, of which none may fail. Undone
+	// counts the acknowledged writes that its restore lost.
+	OtherCalls, Undone int
+
+	loss *undone.Loss
 }
 
 func (i Injected) String() string {
 	if i.WinStep != "" {
 		i.Node += fmt.Sprintf(" with %d held at %q", i.Winners, i.WinStep)
+	}
+	if i.loss != nil {
+		i.Node += fmt.Sprintf(" and its area, with %d writes undone and %d calls elsewhere", i.Undone, i.OtherCalls)
 	}
 	return fmt.Sprintf("%s: %s, led %v; longest gap %s, recovered in %s",
 		i.Fault, i.Node, i.Led, i.Gap.Round(time.Millisecond), i.Recovery.Round(time.Millisecond))
@@ -66,6 +75,8 @@ func (c *Cluster) Inject(ctx context.Context, f Fault) (Injected, error) {
 		err = c.keepsBackup(ctx, func() error { return c.apply(ctx, f, target) })
 	case UnevenRestore:
 		err = c.cutBackup(ctx, f, &done)
+	case LoseArea:
+		err = c.loseArea(ctx, f, target, &done)
 	default:
 		err = c.apply(ctx, f, target)
 	}

@@ -129,12 +129,9 @@ func (c *Cluster) killAtWin(ctx context.Context, f Fault, done *Injected) error 
 }
 
 // countPrizes compares the prizes with what the players saw.
-func (r *Result) countPrizes(ctx context.Context, c *Cluster, people *workload, records []history.Record) {
-	node, err := people.clients[0].Node(c.members[0].Name, c.operatorToken)
-	if err == nil {
-		r.Prizes, err = prizes.Count(ctx, []verify.Node{node}, r.Verdict, records, slices.Concat(people.displays[:]...))
-	}
-	if err != nil {
+func (r *Result) countPrizes(ctx context.Context, c *Cluster, people *workload, nodes []verify.Node, records []history.Record) {
+	var err error
+	if r.Prizes, err = prizes.Count(ctx, nodes, r.Verdict, records, slices.Concat(people.displays[:]...)); err != nil {
 		r.violation("%v", err)
 		return
 	}

@@ -30,7 +30,7 @@ const (
 // layout writes the nodes' configuration, keys and certificates.
 func (c *Cluster) layout(ctx context.Context) (err error) {
 	var backup config.Backup
-	if c.cfg.backedUp || c.cfg.clockFaults {
+	if c.cfg.backedUp || c.cfg.briefBackup {
 		c.backup = &backupDir{path: filepath.Join(c.cfg.Dir, "backup")}
 		if c.backup.key, err = age.GenerateX25519Identity(); err != nil {
 			return err

@@ -123,17 +123,21 @@ type visit struct {
 	client       *client.Client
 	casino       *client.Operator
 	player, home string
+	// mayLose is true if the brand has no jackpot that every round wins.
+	mayLose bool
 
 	wallet, token string
 	session       *client.Session
 }
 
-func (v *visit) run(ctx context.Context, limit time.Duration) error {
-	for _, step := range []struct {
-		name  string
-		pause time.Duration
-		call  func(context.Context) error
-	}{
+type visitStep struct {
+	name  string
+	pause time.Duration
+	call  func(context.Context) error
+}
+
+func (v *visit) steps() []visitStep {
+	return []visitStep{
 		{"a new wallet", 0, v.open},
 		{"a deposit", 0, v.deposit},
 		{"a launch", 0, v.launch},
@@ -142,7 +146,11 @@ func (v *visit) run(ctx context.Context, limit time.Duration) error {
 		{"the next spin", minCycle, v.win},
 		{"closing the session", 0, v.leave},
 		{"a block", 0, v.block},
-	} {
+	}
+}
+
+func (v *visit) run(ctx context.Context, limit time.Duration) error {
+	for _, step := range v.steps() {
 		wait.For(ctx, step.pause)
 		bounded, cancel := context.WithTimeout(ctx, limit)
 		first := step.call(bounded)
@@ -191,7 +199,7 @@ func (v *visit) win(ctx context.Context) (err error) {
 	} else {
 		played, err = v.session.Play(ctx, client.Bet{Mode: "base", StakeMinor: stakeMinor})
 	}
-	if err == nil && played.GetJackpot().GetPrizeMinor() == 0 {
+	if err == nil && !v.mayLose && played.GetJackpot().GetPrizeMinor() == 0 {
 		return errors.New("the round won no prize")
 	}
 	return err

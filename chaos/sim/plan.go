@@ -107,6 +107,9 @@ const (
 	// fault. The quotient has a digit in base 3 for the registry (the lowest) and for each shard,
 	// which ends that group before (0), at (1) or after (2) the step. Plan never draws it.
 	UnevenRestore Kind = "uneven_restore"
+	// LoseArea kills the voters of the node's area, or of the second if there are only two, and restores
+	// them from the backup. If Fault.Persisted is set, the node's disk survives. Config.LosesAreas draws it.
+	LoseArea Kind = "lose_area"
 )
 
 // Ordinary events, during which every running voter must serve every kind of call. Fault.KeepUnsynced

@@ -15,6 +15,7 @@ import (
 // resends a step through another node. It is used by a single goroutine.
 type testPlayer struct {
 	w        *workload
+	number   int
 	seat     load.Seat
 	seamless bool
 	rng      *rand.Rand
@@ -25,6 +26,11 @@ type testPlayer struct {
 	// at is the name of the deliberately faulty game that the player is playing, or
 	// nil during a normal game.
 	at *string
+}
+
+func (g *testPlayer) connect(token string) {
+	clients := g.w.clients
+	g.near, g.far = clients[g.number%len(clients)].Player(token, g.seat.Wallet), clients[(g.number+1)%len(clients)].Player(token, g.seat.Wallet)
 }
 
 // run plays until ctx is canceled or an unrecoverable error occurs. It retries after
@@ -50,6 +56,10 @@ func (g *testPlayer) run(ctx, calls context.Context) error {
 			}
 			g.w.pause(ctx, g.rng)
 			continue
+		}
+		if g.w.losesAreas && g.at == nil && session.OpenRound().GetFrozen() {
+			g.w.pause(ctx, g.rng)
+			continue // a restore froze it, and nobody resolves it
 		}
 		if err := g.playSession(ctx, calls, game, session); err != nil {
 			return err
@@ -160,6 +170,9 @@ func (g *testPlayer) bet(game *edgereelv1.Game, open *edgereelv1.Round) client.B
 func (g *testPlayer) unexpected(err error) error {
 	if g.seamless && client.CodeOf(err) == "casino_unavailable" {
 		return nil
+	}
+	if client.CodeOf(err) == codeRevoked {
+		return err // also if an earlier attempt has left the outcome unknown
 	}
 	if g.at == nil && client.EffectOf(err) == client.NotApplied && client.CodeOf(err) != "insufficient_funds" {
 		return err

@@ -13,6 +13,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/chaos/history"
 	"github.com/edgereel/edgereel/chaos/internal/prizes"
+	"github.com/edgereel/edgereel/chaos/internal/undone"
 	"github.com/edgereel/edgereel/chaos/plan"
 	"github.com/edgereel/edgereel/chaos/verify"
 	"github.com/edgereel/edgereel/client"
@@ -48,6 +49,9 @@ type Config struct {
 	SeamlessPlayers int
 	// Jackpots gives each brand a pool that is won often. KillAtWin and UnevenRestore imply it.
 	Jackpots bool
+	// LosesAreas ends the drawn faults with two of the kind LoseArea, which implies it. It adds a
+	// backup, and seats the players in all areas in turn.
+	LosesAreas bool
 	// History receives the clients' history before it is checked. A test may modify it
 	// to verify that the checks notice.
 	History func([]history.Record)
@@ -91,7 +95,8 @@ type Result struct {
 	// Violations describes every invariant violation. The run passed if it is empty.
 	Violations []string
 
-	cuts []*backupDir
+	cuts   []*backupDir
+	losses []undone.Loss
 }
 
 // Run starts a cluster, runs the workload, injects and heals the faults, and checks
@@ -110,7 +115,7 @@ func Run(ctx context.Context, cfg Config) (Result, error) {
 }
 
 func run(ctx context.Context, cfg Config) (result Result, err error) {
-	if err := plan.Check(cfg.Faults, stackName, cfg.Cluster.Shards); err != nil {
+	if err := cmp.Or(plan.Check(cfg.Faults, stackName, cfg.Cluster.Shards), cfg.CheckLosses()); err != nil {
 		return result, fmt.Errorf("check the plan: %w", err)
 	}
 	began := time.Now()
@@ -148,6 +153,9 @@ func run(ctx context.Context, cfg Config) (result Result, err error) {
 			cfg.Progress(injected)
 		}
 	}
+	if cfg.LosesAreas {
+		wait.For(ctx, returnLimit)
+	}
 	wait.For(ctx, max(3*time.Second, cfg.quiet-time.Since(began)))
 	rest()
 	if err := <-done; err != nil {
@@ -162,7 +170,7 @@ func run(ctx context.Context, cfg Config) (result Result, err error) {
 	result.count(records)
 	result.waits(records)
 	result.checkPlayContinued(records)
-	result.judge(ctx, c, people, records)
+	result.judge(ctx, c, people, result.judgeLosses(people, records))
 	return result, nil
 }
 
@@ -180,8 +188,13 @@ func (cfg *Config) setDefaults() {
 	if cfg.Faults == nil {
 		cfg.quiet = cfg.Duration
 		cfg.Faults = Plan(cfg.Seed, cfg.Duration, cfg.Cluster.Shards, cfg.Rest, cfg.Cluster.Heartbeat)
+		if cfg.LosesAreas {
+			earlier := Plan(cfg.Seed, cfg.Duration-lossesTake, cfg.Cluster.Shards, cfg.Rest, cfg.Cluster.Heartbeat)
+			cfg.Faults = append(earlier, planLosses(cfg.Seed, cfg.Cluster.Shards)...)
+		}
 	}
-	cfg.Cluster.clockFaults = has(Skew) || has(Drift)
+	cfg.LosesAreas = cfg.LosesAreas || has(LoseArea)
+	cfg.Cluster.briefBackup = has(Skew) || has(Drift) || cfg.LosesAreas
 }
 
 // pulse calls cfg.Pulse every second until stop is called.
@@ -242,7 +255,7 @@ func (r *Result) judge(ctx context.Context, c *Cluster, people *workload, record
 		prizes.AwaitIdle(ctx, asker, names, c.OperatorToken())
 	}
 	if c.casino != nil {
-		r.drainOutboxes(ctx, c)
+		r.drainOutboxes(ctx, c, asker)
 	}
 	if err := c.Level(ctx, c.limit()); err != nil {
 		r.violation("the replicas did not converge: %v", err)
@@ -261,11 +274,20 @@ func (r *Result) judge(ctx context.Context, c *Cluster, people *workload, record
 	}
 	r.Verdict = report
 	r.clocks(ctx, c, asker, report)
+	var nodes []verify.Node
+	for _, name := range names {
+		node, err := asker.Node(name, c.OperatorToken())
+		if err != nil {
+			r.violation("%v", err)
+			return
+		}
+		nodes = append(nodes, node)
+	}
 	if c.casino != nil {
-		r.compareCasino(ctx, c, asker)
+		r.compareCasino(ctx, c, people, nodes, records)
 	}
 	if people.jackpots {
-		r.countPrizes(ctx, c, people, records)
+		r.countPrizes(ctx, c, people, nodes, records)
 	}
 	for _, name := range report.Unreachable {
 		r.violation("%s was unreachable", name)

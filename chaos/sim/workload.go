@@ -16,6 +16,7 @@ import (
 	"github.com/edgereel/edgereel/chaos/internal/prizes"
 	"github.com/edgereel/edgereel/chaos/load"
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/internal/chaos/continents"
 	"github.com/edgereel/edgereel/internal/util/wait"
 )
 
@@ -35,8 +36,9 @@ const (
 
 // workload simulates all users, with one client per region. Players play the games,
 // cashiers move money in and out of the players' wallets, and readers read them. Each
-// goroutine owns its client handles, and mu guards records and violations.
+// goroutine owns its client handles, and mu guards the fields after it.
 type workload struct {
+	cluster  *Cluster
 	clients  []*client.Client
 	recorder *load.Recorder
 	operator string
@@ -45,6 +47,7 @@ type workload struct {
 	seamless   []load.Seat
 	think      time.Duration
 	seed       uint64
+	losesAreas bool
 	storm      *atomic.Bool // while set, clients send duplicate requests
 	forcedGame *atomic.Pointer[string]
 	// displays has the pots that a transfer and a seamless player saw, if jackpots is set.
@@ -53,12 +56,13 @@ type workload struct {
 
 	mu         sync.Mutex
 	records    []history.Record
+	calls      []history.Record // only if areas are lost
 	violations []string
 }
 
 // newWorkload opens a client in every region and funds one wallet per player.
 func newWorkload(ctx context.Context, c *Cluster, cfg Config) (*workload, error) {
-	w := &workload{operator: c.OperatorToken(), think: cfg.Think, seed: cfg.Seed, storm: &c.storm, forcedGame: &c.forcedGame}
+	w := &workload{cluster: c, losesAreas: cfg.LosesAreas, operator: c.OperatorToken(), think: cfg.Think, seed: cfg.Seed, storm: &c.storm, forcedGame: &c.forcedGame}
 	w.recorder = load.NewRecorder(w.record)
 	c.visitors.observe = w.recorder.Observe
 	var homes []string
@@ -69,12 +73,17 @@ func newWorkload(ctx context.Context, c *Cluster, cfg Config) (*workload, error)
 		at := client.Config{Observe: w.recorder.Observe}
 		if i > 0 && i == len(c.Members())-1 {
 			at.Budget = shortBudget
+		} else if cfg.LosesAreas {
+			at.Observe = w.observe
 		}
 		reach, err := c.Client(ctx, "people-"+m.Region, m.Region, at)
 		if err != nil {
 			return nil, errors.Join(err, w.close())
 		}
 		w.clients = append(w.clients, reach)
+	}
+	for i := 0; cfg.LosesAreas && i < len(homes); i++ {
+		homes[i] = continents.AreaRegions[i%c.cfg.Areas][i/c.cfg.Areas]
 	}
 	var err error
 	var name string
@@ -130,12 +139,14 @@ func (w *workload) work(ctx context.Context) error {
 	errs := make([]error, len(w.seats)+len(w.seamless))
 	for i, seat := range slices.Concat(w.seats, w.seamless) {
 		all.Go(func() {
-			g := &testPlayer{
-				w: w, seat: seat, seamless: i >= len(w.seats), rng: w.random(3, i),
-				near: w.clients[i%len(w.clients)].Player(seat.Token, seat.Wallet),
-				far:  w.clients[(i+1)%len(w.clients)].Player(seat.Token, seat.Wallet),
+			g := &testPlayer{w: w, number: i, seat: seat, seamless: i >= len(w.seats), rng: w.random(3, i)}
+			g.connect(seat.Token)
+			err := g.run(ctx, calls)
+			for client.CodeOf(err) == codeRevoked && w.losesAreas {
+				g.relaunch(calls)
+				err = g.run(ctx, calls)
 			}
-			if err := g.run(ctx, calls); err != nil {
+			if err != nil {
 				errs[i] = fmt.Errorf("player %s: %w", seat.Player, err)
 			}
 		})

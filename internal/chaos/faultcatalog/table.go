@@ -74,6 +74,7 @@ var table = []Fault{
 	{"unreliable_wallet", "", []Runner{Run}, "drops, delays, repeats or garbles a share of the calls to a seamless operator's wallet"},
 	{"kill_at_win", "", []Runner{Whole}, "kills the node, the registry's leader or all nodes at one step of simultaneous jackpot wins"},
 	{"uneven_restore", "", []Runner{Whole}, "restores a second cluster from a backup whose groups end before, during or after jackpot wins"},
+	{"lose_area", "", []Runner{Run, Whole}, "destroys two or three disks of an area, and restores that area while the others play"},
 	{"double_submit", "storm", []Runner{Run, Whole}, "has players send each operation to several nodes at once"},
 
 	// Raft races, which need control over the order of messages.
