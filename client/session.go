@@ -295,6 +295,9 @@ func (s *Session) Settle(ctx context.Context) (*edgereelv1.PlayResponse, error) 
 // fence therefore closes the session and sends the step again. A closed session
 // returns the step's result if it was committed, and otherwise rejects every attempt.
 func (s *Session) fence(ctx context.Context, refused *Error) (*edgereelv1.PlayResponse, error) {
+	if refused.Code == "token_revoked" {
+		return nil, refused // the token cannot close the session either
+	}
 	final := *refused
 	final.Effect, final.refused = NotApplied, false
 	if s.pending.GetStakeMinor() == 0 && (refused.Code == codeActionNotAllowed || refused.Code == codeUnknownMode) {

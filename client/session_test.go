@@ -79,6 +79,32 @@ func TestSession_UnknownStepKeepsItsKey(t *testing.T) {
 	})
 }
 
+// The restore of an area leaves steps unknown, and revokes their players' tokens.
+func TestSession_RevokedTokenIsReportedAtOnce(t *testing.T) {
+	inBubble(t, nil, func(t *testing.T, c *client.Client, b *bank, _ network) {
+		session, err := c.Player("token", "w").Sit(t.Context(), "comet-spins", "")
+		if err != nil {
+			t.Fatal(err)
+		}
+		b.mu.Lock()
+		first := len(b.log) + 1
+		b.script = func(s *seen) action {
+			if s.number == first {
+				return action{err: refusal(edgereelv1.Effect_EFFECT_UNKNOWN, "leader_lost")}
+			}
+			return action{err: refusal(edgereelv1.Effect_EFFECT_NOT_APPLIED, "token_revoked")}
+		}
+		b.mu.Unlock()
+		_, err = session.Play(t.Context(), client.Bet{Mode: "base", StakeMinor: 100})
+		if client.EffectOf(err) != client.Unknown || client.CodeOf(err) != "token_revoked" || !session.Pending() {
+			t.Errorf("got %v, want an unknown outcome and the revocation", err)
+		}
+		if closes := b.attempts("close_session"); len(closes) > 0 {
+			t.Errorf("the revoked token tried %d times to close the session", len(closes))
+		}
+	})
+}
+
 func TestSit_ContinuesAnOpenSession(t *testing.T) {
 	inBubble(t, nil, func(t *testing.T, c *client.Client, b *bank, _ network) {
 		b.sessions = []*edgereelv1.Session{{
