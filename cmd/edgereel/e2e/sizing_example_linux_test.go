@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -54,12 +55,13 @@ func TestLong_SizingExample(t *testing.T) {
 	}
 	x := startExampleShard(t, program(t), exampleWallets*percent/100)
 	x.fill(examplePayments * percent / 100)
-	x.measureStart()
+	x.measureStart("after the bulk load")
 	x.logFiles()
 	x.stopFounders()
 	x.startWithBackup()
 	x.ok(x.run("backup", "now"))
 	x.compareWith(startExampleShard(t, released.V070.Program(t), 256))
+	x.compareStarts(startExampleShard(t, program(t), 1))
 
 	x.payThrough("the leader is killed", func() {
 		var status struct{ Shards []struct{ Leader string } }
@@ -164,6 +166,10 @@ func (x *exampleShard) fill(payments int) {
 			})
 			return err
 		})
+		// The other shards have part of the directory, and too few entries ever to take a snapshot.
+		for _, voter := range voters {
+			x.must(errors.Join(voter.Group(2).Snapshot(), voter.Group(3).Snapshot()))
+		}
 		t.Logf("%d wallets and %d payments in %.0f s, with at most %d keys in memory", len(x.wallets), payments, time.Since(began).Seconds(), mostInMemory.Load())
 	})
 	if !filled {
@@ -213,16 +219,53 @@ func (x *exampleShard) wantOldPaymentsKnown() {
 }
 
 // measureStart counts a voter's CPU time until the shard has taken a payment.
-func (x *exampleShard) measureStart() {
+func (x *exampleShard) measureStart(when string) time.Duration {
 	began := time.Now()
 	x.startPlanned(founders)
 	x.payNew(1, 1)
-	name := "voter of " + filepath.Base(x.dir) + " at its start"
+	name, used := "a start "+when, x.cpuTime()/time.Duration(len(founders))
 	for _, node := range founders {
 		x.sample(name, strconv.Itoa(x.hand[node].pid()))
 	}
-	x.t.Logf("%s: a payment after %.1f s and %.2f s of CPU time, %d MiB", name, time.Since(began).Seconds(), x.cpuTime().Seconds()/float64(len(founders)), x.peakMiB[name])
-	x.wantOldPaymentsKnown()
+	x.t.Logf("%s: a payment after %.1f s and %.2f s of CPU time, %d MiB", name, time.Since(began).Seconds(), used.Seconds(), x.peakMiB[name])
+	if x.oldPayments > 0 {
+		x.wantOldPaymentsKnown()
+	}
+	return used
+}
+
+// compareStarts separates the part of a start that each shard adds from that of an empty voter.
+// At the example's rate an entry holds one round, and the starts are spread between two snapshots.
+func (x *exampleShard) compareStarts(empty *exampleShard) {
+	const pairs, shards, snapshotEntries = 5, 12, 16_384
+	var totals []float64
+	x.play(2*snapshotEntries, 1) // a log reaches back two snapshots
+	for range pairs {
+		x.play(snapshotEntries/pairs, 1)
+		x.stopFounders()
+		fixed := empty.measureStart("without wallets")
+		empty.stopFounders()
+		totals = append(totals, (fixed + shards*(x.measureStart("after play")-fixed)).Seconds())
+	}
+	x.t.Logf("CPU time of a start with %d such shards: %.1f s", shards, slices.Sorted(slices.Values(totals)))
+}
+
+func (x *exampleShard) play(rounds, players int) {
+	x.ok(x.run("play", "--game", "comet-spins", "--rounds", strconv.Itoa(rounds), "--players", strconv.Itoa(players)))
+}
+
+// awaitIdle waits until the voters have packed and uploaded the bulk load, for which a real cluster
+// has 124 days. It returns the cores that they still use, mostly to scrub the journal at a fixed rate.
+func (x *exampleShard) awaitIdle() (cores float64) {
+	const window, idleCores = 5 * time.Second, 0.3
+	took := poll.Until(x.t, "the voters stay busy", 30*time.Minute, func() bool {
+		before := x.cpuTime()
+		<-time.After(window)
+		cores = (x.cpuTime() - before).Seconds() / window.Seconds()
+		return cores < idleCores
+	})
+	x.t.Logf("after %.0f s, the idle voters use %.3f cores", took.Seconds(), cores)
+	return cores
 }
 
 func (x *exampleShard) logFiles() {
@@ -242,28 +285,30 @@ func (x *exampleShard) logFiles() {
 func (x *exampleShard) compareWith(young *exampleShard) {
 	const pairs, payments, rounds = 7, 4000, 3000
 	young.startWithBackup()
+	idleCores := [2]float64{x.awaitIdle(), young.awaitIdle()}
 	for _, load := range []struct {
 		name  string
 		count int
 		run   func(*exampleShard)
 	}{
 		{"payment", payments, func(c *exampleShard) { c.payNew(payments, 32) }},
-		{"round", rounds, func(c *exampleShard) {
-			c.ok(c.run("play", "--game", "comet-spins", "--rounds", strconv.Itoa(rounds), "--players", "30"))
-		}},
+		{"round", rounds, func(c *exampleShard) { c.play(rounds, 30) }},
 	} {
-		var ratios, micros []float64
+		var ratios, netRatios, micros []float64
 		for range 1 + pairs {
-			var used [2]time.Duration
+			var used, net [2]float64
 			for i, c := range []*exampleShard{x, young} {
-				before := c.cpuTime()
+				before, began := c.cpuTime(), time.Now()
 				load.run(c)
-				used[i] = c.cpuTime() - before
+				used[i] = (c.cpuTime() - before).Seconds()
+				net[i] = used[i] - idleCores[i]*time.Since(began).Seconds()
 			}
-			ratios, micros = append(ratios, used[0].Seconds()/used[1].Seconds()), append(micros, used[1].Seconds()*1e6/float64(load.count))
+			ratios, netRatios = append(ratios, used[0]/used[1]), append(netRatios, net[0]/net[1])
+			micros = append(micros, used[1]*1e6/float64(load.count))
 		}
 		// The first pair warms up.
-		x.t.Logf("CPU time of a %s against v0.7.0: %.2f, of %.0f µs", load.name, slices.Sorted(slices.Values(ratios[1:])), micros[1:])
+		x.t.Logf("CPU time of a %s against v0.7.0: %.2f, and without that of idling %.2f, of %.0f µs",
+			load.name, slices.Sorted(slices.Values(ratios[1:])), slices.Sorted(slices.Values(netRatios[1:])), micros[1:])
 	}
 	young.stopFounders()
 }
@@ -302,7 +347,7 @@ func (x *exampleShard) restoreAndCheck() {
 	write(x.t, filepath.Join(h.home, "plan.yaml"), []byte(plan))
 	x.measure("restore", slices.Concat([]string{"backup", "restore", "--plan", filepath.Join(h.home, "plan.yaml"), "--out", h.dir, "--yes"}, from)...)
 	x.hosts = h
-	x.measureStart()
+	x.measureStart("after the restore")
 	x.measure("drill", slices.Concat([]string{"backup", "drill"}, from)...)
 	x.measure("ledger verify", "ledger", "verify", "--cluster", x.clusterFile())
 }
