@@ -221,7 +221,7 @@ func (h *handle) resolve(ctx context.Context, op operation, p *progress) (proto.
 func (h *handle) judge(op operation, p *progress) *Error {
 	code := p.last.detail.GetCode()
 	if p.last.effect == NotApplied && !op.pinned {
-		h.c.refused(h.at, p.left)
+		h.c.refused(h.at, p.blamed(h.at))
 	}
 	switch {
 	case p.last.effect == NotApplied && (op.read || !p.unsure() || api.Final(code)):
@@ -246,8 +246,7 @@ func (h *handle) judge(op operation, p *progress) *Error {
 	}
 	switch {
 	case p.last.redirects():
-		// The nodes that this call has left were waiting for the same area, and are not at fault.
-		p.directed, p.left = p.last.detail.GetNodes(), nil
+		p.directed = p.last.detail.GetNodes()
 		p.redirects++
 		h.move(op, p)
 	case code == codeTooFast, code == CodeJackpotPending, code == CodeJackpotBusy: // every node would respond alike
@@ -309,6 +308,11 @@ func (h *handle) settle(op operation) {
 	if op.pinned {
 		return
 	}
+	if !h.isPlayer {
+		if likely := h.c.likelyLeaders(walletOf(op)); len(likely) > 0 {
+			h.leads = likely[0]
+		}
+	}
 	if !h.inRound || h.at == nil {
 		if h.at = h.onDetour(op); h.at == nil {
 			h.at = h.c.choose(h.leads)
@@ -323,8 +327,15 @@ func (h *handle) learn(op operation, response proto.Message) {
 	if !ok || op.read || op.pinned {
 		return
 	}
-	if name := decided.GetPosition().GetNode(); h.leads == nil || h.leads.Name != name {
+	name := decided.GetPosition().GetNode()
+	if h.leads == nil || h.leads.Name != name {
 		h.leads = h.c.named(name)
+	}
+	if !h.isPlayer {
+		h.c.noteLeader(walletOf(op), h.leads)
+	}
+	if h.detour.wallet == walletOf(op) && !slices.Contains(h.detour.nodes, name) {
+		h.detour = detour{} // the leader has moved
 	}
 }
 
@@ -348,8 +359,8 @@ func (h *handle) move(op operation, p *progress) {
 	gone := func(n *node) bool {
 		return h.c.cfg.Now().Sub(time.Unix(0, n.goneAt.Load())) < h.c.cfg.SuspectTime || h.c.substitute(n) != nil
 	}
-	if p.last.silent && p.redirects == 0 {
-		p.directed = h.distantLeader()
+	if p.last.silent && p.directed == nil {
+		p.directed = h.leadersElsewhere(op)
 	}
 	next := h.bestOf(p.directed, func(n *node) bool { return untried(n) && !gone(n) })
 	for _, i := range h.c.failoverOrder(p.last.silent) {
@@ -440,7 +451,7 @@ func (h *handle) finish(op operation, p *progress, began time.Time, response pro
 	if failed == nil {
 		h.learn(op, response)
 		if !op.pinned && !op.local {
-			h.c.decided(h.at, p.late, p.left)
+			h.c.decided(h.at, p.late, p.blamed(h.at))
 		}
 		if !h.lastAck.IsZero() {
 			h.stats.LongestGap = max(h.stats.LongestGap, ended.Sub(h.lastAck))

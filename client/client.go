@@ -24,7 +24,7 @@ import (
 const maxResponseBytes = 16 << 20
 
 // Client connects to the nodes of a cluster and tracks which is nearest. It is safe
-// for concurrent use. The mutex guards rank and served. All other fields are atomic or
+// for concurrent use. The mutex guards the fields below it. All other fields are atomic or
 // immutable.
 type Client struct {
 	cfg   Config
@@ -56,6 +56,8 @@ type Client struct {
 	// served is the index of the last node that returned a result or a rejection, or
 	// -1.
 	served int
+	// leaders maps slots to the nodes that last committed an operator's calls about their wallets.
+	leaders map[int]*node
 }
 
 // node holds the service clients and in-flight attempts for one node.

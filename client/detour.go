@@ -49,31 +49,40 @@ func (h *handle) bestOf(names []string, usable func(*node) bool) *node {
 	return nil
 }
 
-// distantLeader returns the name of the caller's leader if it is beyond the regions of the nearest
-// node and its standbys. If one of those is silent, all of them may be waiting for the leader's area.
-func (h *handle) distantLeader() []string {
-	if h.leads == nil || h.c.avoids(h.leads.index) {
+// leadersElsewhere names the likely leaders to which a hedge should go first, because the silent
+// node and its standbys may all be cut off from the leader's area. With few regions, the standbys
+// cover them all and need no handshake.
+func (h *handle) leadersElsewhere(op operation) (names []string) {
+	regions := map[string]bool{}
+	for _, n := range h.c.nodes {
+		regions[n.Region] = true
+	}
+	if len(regions) <= 1+standbys {
 		return nil
 	}
-	var nearer []string
-	for _, i := range h.c.order() {
-		region := h.c.nodes[i].Region
-		if region == h.leads.Region {
-			break
-		}
-		if !slices.Contains(nearer, region) {
-			nearer = append(nearer, region)
+	for _, n := range append(h.c.likelyLeaders(walletOf(op)), h.leads) {
+		if n != nil && n.Region != h.at.Region {
+			names = append(names, n.Name)
 		}
 	}
-	if len(nearer) <= standbys {
-		return nil
-	}
-	return []string{h.leads.Name}
+	return names
 }
 
 // noteDetour starts a detour if a call has ended at a node to which it was directed.
 func (h *handle) noteDetour(op operation, p *progress) {
-	if slices.Contains(p.directed, h.at.Name) {
+	if p.wasDirectedTo(h.at) {
 		h.detour = detour{walletOf(op), p.directed, h.c.cfg.Now().Add(detourFor)}
 	}
+}
+
+// wasDirectedTo reports whether n is one of the nodes to which the call was directed.
+func (p *progress) wasDirectedTo(n *node) bool { return slices.Contains(p.directed, n.Name) }
+
+// blamed returns the nodes that have failed a call that n has completed. After a detour there are
+// none, because they probably serve other areas well. A probe finds those that are down.
+func (p *progress) blamed(n *node) []int {
+	if p.wasDirectedTo(n) {
+		return nil
+	}
+	return p.left
 }

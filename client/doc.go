@@ -81,8 +81,8 @@
 //
 // A node that is cut off from a wallet's area names that area's voters. The call goes
 // straight to them, and no node is penalized. For 30 s, the same Player or Operator starts
-// its calls about that wallet there. If a node is silent and the shard's leader is farther
-// away than the standbys, the first hedge goes to the leader.
+// its calls about that wallet there. In a cluster of more than three regions, a hedge
+// goes to the shard's last known leader first, with the same result if that succeeds.
 //
 // A minute after the last call, the client stops probing and its connections time out.
 // The next call reconnects.
