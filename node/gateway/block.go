@@ -112,7 +112,7 @@ func (o blocker) order(ctx context.Context, player string, allowUnknown bool, or
 		}
 		// An interrupted call with another key may have lifted the block in only some shards.
 		if code := wallet.Code(api.DetailOf(err).GetCode()); newest.GetBlocksNumber() != 0 && (code == wallet.CodeUnknownBlock || code == wallet.CodeSelfExcluded) {
-			if _, left := o.spread(ctx, player, repairOrder(order, newest)); left != nil {
+			if _, left := o.spread(ctx, player, repairOrder(order, newest), nil); left != nil {
 				return nil, left
 			}
 		}
@@ -121,7 +121,7 @@ func (o blocker) order(ctx context.Context, player string, allowUnknown bool, or
 	if order.Number = decided.GetNumber(); order.GetChange() != nil {
 		order.Number, order.Copy = decided.GetBlocksNumber(), decided.GetBlocks()
 	}
-	wallets, err := o.spread(ctx, player, order)
+	wallets, err := o.spread(ctx, player, order, walletsOf(found, errs))
 	if d := api.DetailOf(err); d.GetEffect() == edgereelv1.Effect_EFFECT_NOT_APPLIED_RETRYABLE || isRedirect(err) {
 		// The wallets' nodes could not repeat the whole call, so they are not named.
 		err = api.Refuse("shards_left", "the order about player %q is stored, but has not reached every wallet (%s)", player, d.GetCode())
@@ -194,31 +194,42 @@ func activeBlocks(found *edgereelv1.FindPlayerResponse) []*edgereelv1.BlockRecor
 	return slices.DeleteFunc(slices.Clone(found.GetBlocks().GetRecords()), func(b *edgereelv1.BlockRecord) bool { return !b.GetActive() })
 }
 
-// spread records a numbered order in every shard of the player directory, and then applies it
-// to each of the player's wallets. If some shards are unreachable, it still updates the
-// rest, and returns an error so that the caller retries.
-func (o blocker) spread(ctx context.Context, player string, order *edgereelv1.PlayerOrder) ([]*edgereelv1.BlockedWallet, error) {
-	what := "the order about player " + strconv.Quote(player)
+// spread records a numbered order in every shard of the player directory, and applies it to each of
+// the player's wallets. The known wallets get it meanwhile, and any others once the directory has
+// listed them. If some shards are unreachable, it still updates the rest, and returns an error so
+// that the caller retries.
+func (o blocker) spread(ctx context.Context, player string, order *edgereelv1.PlayerOrder, known []claimed) ([]*edgereelv1.BlockedWallet, error) {
+	var first walletOrders
+	var early sync.WaitGroup
+	early.Go(func() { first = o.orderWallets(ctx, known, order) })
 	found, shards, errs := eachShard[edgereelv1.FindPlayerResponse](ctx, o.directory, &edgereelv1.FindPlayerRequest{Player: player, Order: order})
-	list := walletsOf(found, errs)
-	left := partialFailure(what, shards, errs)
-	if len(list) == 0 {
-		return nil, left
+	rest := o.orderWallets(ctx, slices.DeleteFunc(walletsOf(found, errs), func(w claimed) bool { return slices.Contains(known, w) }), order)
+	early.Wait()
+	what := "the order about player " + strconv.Quote(player)
+	if err := partialFailure(what, slices.Concat(first.shards, rest.shards), slices.Concat(first.errs, rest.errs)); err != nil {
+		return nil, err
 	}
-	blocked, failed := make([]*edgereelv1.BlockedWallet, len(list)), make([]error, len(list))
-	at := make([]router.Shard, len(list))
+	return slices.Concat(first.blocked, rest.blocked), partialFailure(what, shards, errs)
+}
+
+// walletOrders holds the result of an order in each of several wallets.
+type walletOrders struct {
+	blocked []*edgereelv1.BlockedWallet
+	shards  []router.Shard
+	errs    []error
+}
+
+func (o blocker) orderWallets(ctx context.Context, list []claimed, order *edgereelv1.PlayerOrder) walletOrders {
+	r := walletOrders{make([]*edgereelv1.BlockedWallet, len(list)), make([]router.Shard, len(list)), make([]error, len(list))}
 	var work sync.WaitGroup
 	for i, w := range list {
 		work.Go(func() {
-			blocked[i] = &edgereelv1.BlockedWallet{}
-			at[i], failed[i] = o.routeToClaimed(ctx, w, &edgereelv1.BlockWalletRequest{Wallet: w.id, Order: order}, blocked[i])
+			r.blocked[i] = &edgereelv1.BlockedWallet{}
+			r.shards[i], r.errs[i] = o.routeToClaimed(ctx, w, &edgereelv1.BlockWalletRequest{Wallet: w.id, Order: order}, r.blocked[i])
 		})
 	}
 	work.Wait()
-	if err := partialFailure(what, at, failed); err != nil {
-		return nil, err
-	}
-	return blocked, left
+	return r
 }
 
 // claimed is a wallet ID that the player directory has assigned.
