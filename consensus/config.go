@@ -72,8 +72,8 @@ type Observer interface {
 	LeaderChanged(shard uint32, leader string)
 }
 
-// Config configures a Group. All fields except Join, Home, HomeOf, Up, Loading, RecoveredFrom,
-// Guard, Compare, Bootstrap, LedgerVersion, Witness, Observer, Cores and Load are required.
+// Config configures a Group. All fields except Join, Home, HomeOf, StandIn, Up, Loading,
+// RecoveredFrom, Guard, Compare, Bootstrap, LedgerVersion, Witness, Observer, Cores and Load are required.
 type Config struct {
 	Cluster string
 	Shard   uint32
@@ -88,7 +88,9 @@ type Config struct {
 	// from the current voters instead, and may return "" for none.
 	Home   string
 	HomeOf func(voters []string) string
-	Timers Timers
+	// StandIn chooses the preferred leader while the usual one is unhealthy, or returns "".
+	StandIn func(home string, voters []string) string
+	Timers  Timers
 
 	Logs      raft.LogStore
 	Stable    raft.StableStore

@@ -35,6 +35,9 @@ const (
 // been healthy for a while and has applied the log. It tries at most once a minute.
 func (p *proposer) goHome() {
 	home := p.group.home()
+	if home != "" && home != p.cfg.Node && p.cfg.StandIn != nil && p.cfg.Peers.Healthy(home) == 0 {
+		home = p.cfg.StandIn(home, p.group.Voters())
+	}
 	if home == "" || home == p.cfg.Node || !p.group.Leads() || !slices.Contains(p.group.Voters(), home) {
 		return
 	}

@@ -86,6 +86,9 @@ func (n *Node) startShards() error {
 		Config: &n.cfg, Roster: n.roster, Mesh: n.rpc, Releases: n.releases, DrainSelf: n.drainNode, Hold: n.hold, Log: n.log,
 		Build: Build(), Keys: n.keys, Metrics: n.tel.MetricsText, Verdict: n.health.Verdict, NotReady: n.tel.Health.Ready.Failing, Links: n.links.Links,
 	}
+	n.timing = peers.NewTiming(peers.TimingConfig{
+		Config: &n.cfg, Replicas: n.replicas, RegionOf: n.roster.RegionOf, Mesh: n.mesh, RPC: n.rpc, Store: n.store, Registry: n.registryLog, Log: n.log,
+	})
 	followPlacement, err := n.openReplicas(slots.Free())
 	if err != nil {
 		return err
@@ -100,7 +103,9 @@ func (n *Node) startShards() error {
 	}
 	n.trust = n.newTrust()
 	n.startHistory()
-	n.startTiming()
+	if n.cfg.HasRole(config.RoleVoter) {
+		n.wg.Go(func() { n.timing.Run(n.ctx) })
+	}
 	n.runEndpoints()
 	followPlacement()
 	n.startReleases()
@@ -112,7 +117,7 @@ func (n *Node) startShards() error {
 
 func (n *Node) groupConfig(shard placement.Shard, compare *consensus.CompareConfig) consensus.Config {
 	return consensus.Config{
-		Cluster: n.cfg.Cluster, RecoveredFrom: n.recovered, Node: n.cfg.Node, HomeOf: n.roster.HomeOf(shard.ID),
+		Cluster: n.cfg.Cluster, RecoveredFrom: n.recovered, Node: n.cfg.Node, HomeOf: n.roster.HomeOf(shard.ID), StandIn: n.standIn,
 		Timers: peers.Timers(&n.cfg, n.store), Transport: n.raftTransport(shard.ID), QueueSize: n.cfg.Limits.Queue, Cores: n.cores, Load: &n.load,
 		Peers: n.peers, Up: n.peers.Up, Witness: peers.Witness{Mesh: n.mesh, RPC: n.rpc}, LedgerVersion: n.peers.LedgerVersion,
 		Compare: compare, Bootstrap: n.games.Bootstrap, Observer: observer{n.cfg.Node, n.tel.Metrics, n.router, n.roster},
@@ -164,13 +169,12 @@ func (n *Node) stopServing(shard uint32) {
 	n.roster.GossipReplicas()
 }
 
-func (n *Node) startTiming() {
-	n.timing = peers.NewTiming(peers.TimingConfig{
-		Config: &n.cfg, Replicas: n.replicas, RegionOf: n.roster.RegionOf, Mesh: n.mesh, RPC: n.rpc, Store: n.store, Registry: n.registryLog, Log: n.log,
-	})
-	if n.cfg.HasRole(config.RoleVoter) {
-		n.wg.Go(func() { n.timing.Run(n.ctx) })
+// standIn picks the leader of a shard whose home is down. Its players are still near that home.
+func (n *Node) standIn(home string, voters []string) string {
+	if n.roster.Placement.Now().AreaOf(home) == "" {
+		return ""
 	}
+	return n.timing.NearestTo(home, voters)
 }
 
 func (n *Node) raftTransport(group uint32) raft.Transport {

@@ -98,7 +98,7 @@ func TestAreas_CallersFindTheArea(t *testing.T) {
 			stuck := payer{w.lobby(brandIn("ap"), single), payers["ap"].wallet, 1000}
 			for _, err := range []error{stuck.pay(), stuck.exclude("anna")} {
 				d := api.DetailOf(err)
-				if client.EffectOf(err) != client.NotAppliedRetryable || d.GetCode() != "not_here" ||
+				if d.GetEffect() != edgereelv1.Effect_EFFECT_NOT_APPLIED_RETRYABLE || d.GetCode() != "not_here" ||
 					!slices.Equal(slices.Sorted(slices.Values(d.GetNodes())), []string{"ap-central-1", "ap-east-1", "ap-south-1"}) {
 					t.Errorf("a call through Europe alone: %v, with the nodes %q", err, d.GetNodes())
 				}
@@ -177,7 +177,7 @@ func TestLong_AreasCallsAcrossACut(t *testing.T) {
 					}
 					m.add("first call", began)
 				}
-				w.keepPaying(20*time.Second, m, payers)
+				w.keepPaying(10*time.Second, m, payers)
 				m.report(w.t, "healthy", "eu", "ap")
 				firstCall(newcomers[0], func() {
 					w.cutNodes(w.network.Cut)
@@ -185,7 +185,7 @@ func TestLong_AreasCallsAcrossACut(t *testing.T) {
 				})
 				w.running.Wait()
 				m.report(w.t, "as the cut begins", "eu", "ap", "first call")
-				w.keepPaying(time.Minute, m, payers)
+				w.keepPaying(40*time.Second, m, payers)
 				for _, p := range newcomers[1:] {
 					firstCall(p, func() {})
 				}
@@ -193,4 +193,24 @@ func TestLong_AreasCallsAcrossACut(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestAreas_NearestVoterStandsInForTheHome(t *testing.T) {
+	tier.CI(t)
+	inBubble(t, func(t *testing.T) {
+		withWorld(t, ClusterConfig{Areas: 2}, func(w *areaWorld) {
+			leads := func(member int) func() error {
+				return func() error {
+					if !w.members[member].Node.Group(1).Leads() {
+						return fmt.Errorf("%s does not lead shard 1", w.members[member].Name)
+					}
+					return nil
+				}
+			}
+			w.await("the leader is at home", leads(0))
+			wait.For(w.ctx, 30*time.Second) // a voter hands a shard over at most once a minute
+			w.network.Down(w.members[0].Name)
+			w.await("eu-central stands in for eu-west", leads(1))
+		})
+	})
 }

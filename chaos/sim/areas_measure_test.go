@@ -107,6 +107,7 @@ func TestLong_AreasLatency(t *testing.T) {
 	for seed := range uint64(3) {
 		t.Run(fmt.Sprint("seed ", seed+1), func(t *testing.T) {
 			withNineVoters(t, seed+1, func(w *areaWorld, m *timings) {
+				wait.For(w.ctx, 70*time.Second) // a voter that has sent a shard home keeps it for a minute next time
 				lobbies := w.startPlayers(30, 1200*time.Millisecond, m)
 				m.report(w.t, "arriving", "first spin")
 				for k := range 10 {
@@ -123,6 +124,10 @@ func TestLong_AreasLatency(t *testing.T) {
 				w.network.Down(w.members[0].Name)
 				wait.For(w.ctx, 4*time.Second)
 				m.report(w.t, "eu-west goes silent", "eu", "us", "ap")
+				wait.For(w.ctx, 5*time.Second)
+				m.report(w.t, "under the elected leaders", "eu", "us", "ap")
+				wait.For(w.ctx, 11*time.Second)
+				m.report(w.t, "while the leaders move", "eu", "us", "ap")
 				wait.For(w.ctx, 5*time.Second)
 				m.report(w.t, "afterwards", "eu", "us", "ap")
 			})

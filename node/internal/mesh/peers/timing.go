@@ -31,6 +31,7 @@ const (
 	exchangeTimeout = 2 * time.Second
 	reportTTL       = time.Minute
 	timingFormat    = 1
+	clearlyNearer   = 5 * time.Millisecond
 )
 
 // timingReport is the message of MethodTiming. It holds the sender's p99 round-trip
@@ -189,6 +190,22 @@ func (t *Timing) recentReports() map[string]timingReport {
 	reports := maps.Clone(t.reports)
 	reports[t.Config.Node] = own
 	return reports
+}
+
+// NearestTo returns the voter that last had the shortest round trip to a node. It returns "" unless
+// that voter is clearly nearer than this one, so that noise moves no leader.
+func (t *Timing) NearestTo(node string, voters []string) string {
+	return nearestTo(node, t.Config.Node, voters, t.recentReports())
+}
+
+func nearestTo(node, self string, voters []string, reports map[string]timingReport) (nearest string) {
+	limit := reports[self].RTTMicros[node] - clearlyNearer.Microseconds()
+	for _, v := range voters {
+		if micros := reports[v].RTTMicros[node]; micros > 0 && micros < limit {
+			nearest, limit = v, micros
+		}
+	}
+	return nearest
 }
 
 // apply adjusts each shard's heartbeat timeout to the round-trip times between its
