@@ -144,9 +144,10 @@ type progress struct {
 	// cause is the latest rejection other than a plain not_here, which only points to other nodes.
 	cause failure
 	// directed names the nodes to try first, because the others are cut off from the data.
-	// redirects counts the responses that named such nodes.
-	directed  []string
-	redirects int
+	// redirects counts the responses that named such nodes. strangers holds the latest one's names
+	// if the client has no node with any of them.
+	directed, strangers []string
+	redirects           int
 }
 
 // unsure reports whether an earlier attempt may still commit.
@@ -246,7 +247,7 @@ func (h *handle) judge(op operation, p *progress) *Error {
 	}
 	switch {
 	case p.last.redirects():
-		p.directed = p.last.detail.GetNodes()
+		p.directed, p.strangers = h.c.namesIn(p.last)
 		p.redirects++
 		h.move(op, p)
 	case code == codeTooFast, code == CodeJackpotPending, code == CodeJackpotBusy: // every node would respond alike
@@ -380,9 +381,9 @@ func (h *handle) move(op operation, p *progress) {
 
 // pause returns the delay before the next attempt, with exponential backoff and jitter. There
 // is none after an unresponsive or draining node while other nodes remain to be tried, nor after
-// the first redirect.
+// the first redirect, nor while the call searches for the nodes that a redirect means.
 func (h *handle) pause(p *progress) time.Duration {
-	if p.last.redirects() && p.redirects == 1 {
+	if p.last.redirects() && (p.redirects == 1 || p.strangers != nil && p.redirects < len(h.c.nodes)) {
 		return 0
 	}
 	if p.last.silent && p.silences < len(h.c.nodes) || p.last.unasked && p.attempts < len(h.c.nodes) {

@@ -58,6 +58,9 @@ type Client struct {
 	served int
 	// leaders maps slots to the nodes that last committed an operator's calls about their wallets.
 	leaders map[int]*node
+	// aliases maps the names in redirects to the nodes that then served the call, if the caller has
+	// given its nodes other names.
+	aliases map[string]*node
 }
 
 // node holds the service clients and in-flight attempts for one node.

@@ -68,8 +68,38 @@ func (h *handle) leadersElsewhere(op operation) (names []string) {
 	return names
 }
 
+// namesIn returns the nodes to which a redirect leads. If the client knows none of its names, they
+// are strangers, and it leads to the node that last stood for them, if any.
+func (c *Client) namesIn(redirect failure) (directed, strangers []string) {
+	names := redirect.detail.GetNodes()
+	if slices.ContainsFunc(names, func(name string) bool { return c.named(name) != nil }) {
+		return names, nil
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if n := c.aliases[names[0]]; n != nil {
+		return []string{n.Name}, names
+	}
+	return nil, names
+}
+
+// noteAliases records that n has served a call that was directed to the strangers.
+func (c *Client) noteAliases(strangers []string, n *node) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.aliases == nil {
+		c.aliases = map[string]*node{}
+	}
+	for _, name := range strangers {
+		c.aliases[name] = n
+	}
+}
+
 // noteDetour starts a detour if a call has ended at a node to which it was directed.
 func (h *handle) noteDetour(op operation, p *progress) {
+	if p.strangers != nil {
+		h.c.noteAliases(p.strangers, h.at)
+	}
 	if p.wasDirectedTo(h.at) {
 		h.detour = detour{walletOf(op), p.directed, h.c.cfg.Now().Add(detourFor)}
 	}

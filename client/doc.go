@@ -83,6 +83,8 @@
 // straight to them, and no node is penalized. For 30 s, the same Player or Operator starts
 // its calls about that wallet there. In a cluster of more than three regions, a hedge
 // goes to the shard's last known leader first, with the same result if that succeeds.
+// If Config.Nodes has other names than the cluster uses, the first such call tries the
+// nodes in turn, and later ones are sent on to the node that served it.
 //
 // A minute after the last call, the client stops probing and its connections time out.
 // The next call reconnects.
