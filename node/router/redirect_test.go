@@ -1,8 +1,10 @@
 package router_test
 
 import (
+	"context"
 	"log/slog"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 
@@ -27,11 +29,18 @@ func TestRedirect_StatesTheEffectOfEarlierAttempts(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				m, voters := &mesh{turns: tc.turns}, []string{"a", "b", "c"}
+				m, voters := &mesh{}, []string{"a", "b", "c"}
+				var attempts atomic.Int64 // a waiting attempt calls CutOff from another goroutine
+				for _, next := range tc.turns {
+					m.turns = append(m.turns, func(ctx context.Context) (*edgereelv1.ForwardedReply, error) {
+						attempts.Add(1)
+						return next(ctx)
+					})
+				}
 				r := router.New(router.Config{
 					Node: "far", Slots: slots, Mesh: m, Logger: slog.New(slog.DiscardHandler),
 					CutOff: func(uint32) (string, []string) {
-						if len(m.asked) < len(tc.turns) {
+						if int(attempts.Load()) < len(tc.turns) {
 							return "", nil
 						}
 						return "ap", voters
