@@ -206,9 +206,9 @@ func (e *Endpoint) refused(to netip.AddrPort) {
 }
 
 // listenConfig returns one QUIC configuration for all protocols, because QUIC needs it
-// before ALPN is negotiated. Connections between nodes still get their shorter idle
+// before ALPN is negotiated. Connections between nodes still get a shorter idle
 // timeout: the dialing node requests it, and QUIC uses the smaller of the two sides'
-// values.
+// values. However, quic-go raises a peer's value to at least five seconds.
 func (e *Endpoint) listenConfig() *quic.Config {
 	idle := e.cfg.MeshIdleTimeout
 	if slices.ContainsFunc(e.cfg.Accept, func(alpn string) bool { return !isMesh(alpn) }) {

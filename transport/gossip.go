@@ -134,16 +134,51 @@ func (g *Gossip) Inbound(node string) (open bool, closed time.Time) {
 	return g.inbound[node].open > 0, g.inbound[node].closed
 }
 
-// noteInbound counts a node's connection until the returned function is called.
-func (g *Gossip) noteInbound(node string) (ended func()) {
+// silentChecks is the number of checks in a row that must find no new packet. Counting checks
+// instead of time keeps a stall of this node from looking like silence.
+const silentChecks = 8
+
+// watchInbound counts a node's connection while it is open and not silent. On a port that also
+// serves the public, QUIC alone would take at least five seconds to notice the silence.
+func (g *Gossip) watchInbound(ctx context.Context, conn *Conn) {
+	var checks <-chan time.Time
+	if e := g.cfg.Endpoint; e.listenConfig().MaxIdleTimeout > e.cfg.MeshIdleTimeout {
+		checks = time.Tick(e.cfg.MeshIdleTimeout / silentChecks)
+	}
+	node, packets, silent := conn.Peer().Node, uint64(0), 0
+	g.countInbound(node, 1)
+	defer func() {
+		if silent < silentChecks {
+			g.countInbound(node, -1)
+		}
+	}()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-conn.Done():
+			return
+		case <-checks:
+		}
+		if received := conn.quic.ConnectionStats().PacketsReceived; received != packets {
+			if silent >= silentChecks {
+				g.countInbound(node, 1)
+			}
+			packets, silent = received, 0
+		} else if silent++; silent == silentChecks {
+			g.countInbound(node, -1)
+		}
+	}
+}
+
+func (g *Gossip) countInbound(node string, change int) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.inbound[node] = inboundGossip{g.inbound[node].open + 1, g.inbound[node].closed}
-	return func() {
-		g.mu.Lock()
-		defer g.mu.Unlock()
-		g.inbound[node] = inboundGossip{g.inbound[node].open - 1, time.Now()}
+	in := g.inbound[node]
+	if in.open += change; change < 0 {
+		in.closed = time.Now()
 	}
+	g.inbound[node] = in
 }
 
 // RTT returns the round trip to a mesh address, or 0 if it has no open connection that knows it.
@@ -295,13 +330,13 @@ func (g *Gossip) DialAddressTimeout(addr memberlist.Address, timeout time.Durati
 
 // serve passes a peer's packets and streams on to memberlist.
 func (g *Gossip) serve(ctx context.Context, conn *Conn) {
-	defer g.noteInbound(conn.Peer().Node)()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(g.ctx, cancel)()
 	var work sync.WaitGroup
 	defer work.Wait()
 	work.Go(func() { g.receive(ctx, conn) })
+	work.Go(func() { g.watchInbound(ctx, conn) })
 	for {
 		stream, err := conn.AcceptStream(ctx)
 		if err != nil {
