@@ -84,7 +84,7 @@ func (m Others) objective(limit float64) Objective {
 	return o
 }
 
-// failuresObjective counts the writes that were sent during a fault to a shard that it left a quorum,
+// failuresObjective counts the writes that were open during a fault in a shard that kept its quorum,
 // and were not served. The history merges a call that has timed out with its retry.
 func (r *Result) failuresObjective() Objective {
 	o := Objective{Name: othersNeverFail, Unit: "calls", Reason: "no call went to a shard with a quorum while a fault lasted"}
@@ -92,8 +92,9 @@ func (r *Result) failuresObjective() Objective {
 	for i := range r.Records {
 		rec := &r.Records[i]
 		spared := func(e Event) bool {
-			lasted := period{e.AtNS, healed[e.ID]}
-			return e.Kind == EventInject && lasted.has(rec.CallNS) && !slices.ContainsFunc(r.maybeNoQuorum[shards[rec.Wallet]], lasted.overlaps)
+			met := period{e.AtNS, healed[e.ID]}.overlaps(period{rec.CallNS, rec.ReturnNS})
+			either := period{min(e.AtNS, rec.CallNS), healed[e.ID]}
+			return e.Kind == EventInject && met && !slices.ContainsFunc(r.maybeNoQuorum[shards[rec.Wallet]], either.overlaps)
 		}
 		if !rec.Mutating() || !slices.ContainsFunc(r.Timeline.Events, spared) {
 			continue
