@@ -46,17 +46,13 @@ type Distribution struct {
 // revision. If only one node had the files, losing that node would make the game unplayable. The
 // same goes for an area without them that is then cut off, so it waits for each connected area too.
 func (d Distribution) awaitFiles(ctx context.Context, r *registry.Release) error {
-	what, has := "module", d.hasModule
-	if r.Revises() != "" {
-		what, has = "files", d.hasRevision
-	}
 	until := d.Now().Add(distributionTimeout)
 	for {
-		wanted := d.wantedCopies()
+		wanted := d.wantedCopies(r)
 		var asking sync.WaitGroup
 		for _, c := range wanted {
 			asking.Go(func() {
-				c.found = countVoters(ctx, c.voters, c.needed, func(ctx context.Context, voter string) bool { return has(ctx, voter, r) })
+				c.found = countVoters(ctx, c.voters, c.needed, func(ctx context.Context, voter string) bool { return c.has(ctx, voter, r) })
 			})
 		}
 		asking.Wait()
@@ -65,7 +61,7 @@ func (d Distribution) awaitFiles(ctx context.Context, r *registry.Release) error
 			return nil
 		}
 		if c := wanted[short]; !d.Now().Before(until) || ctx.Err() != nil {
-			return api.Refuse("module_not_spread", "%d of %d %s have the %s of %s %s, but %d must", c.found, len(c.voters), c.name, what, r.Game, r.Version, c.needed)
+			return api.Refuse("module_not_spread", "%d of %d %s have the %s of %s %s, but %d must", c.found, len(c.voters), c.name, c.what, r.Game, r.Version, c.needed)
 		}
 		wait.For(ctx, distributionPoll)
 	}
@@ -73,16 +69,24 @@ func (d Distribution) awaitFiles(ctx context.Context, r *registry.Release) error
 
 // copies counts the voters of a set that have a release's files.
 type copies struct {
-	name          string
+	name, what    string
+	has           func(ctx context.Context, voter string, r *registry.Release) bool
 	voters        []string
 	needed, found int
 }
 
 // wantedCopies asks for a majority of the registry's voters, and for half of the live voters of each
 // area in which this node sees the quorum of a shard. Other areas fetch the files when they return.
-func (d Distribution) wantedCopies() []*copies {
+func (d Distribution) wantedCopies(r *registry.Release) []*copies {
+	what, has := "module", d.hasModule
+	if r.Revises() != "" {
+		what, has = "files", d.hasSignedFiles
+	}
 	voters := d.Roster.RegistryVoters()
-	wanted := []*copies{{name: "nodes", voters: voters, needed: len(voters)/2 + 1}}
+	wanted := []*copies{{name: "nodes", what: what, has: has, voters: voters, needed: len(voters)/2 + 1}}
+	if r.Revises() == "" && !r.FrontEnd.IsZero() { // an area that is cut off cannot fetch it later
+		what, has = "files", d.hasModuleAndFiles
+	}
 	p, alive := d.Placement(), append(d.Roster.AlivePeers(), d.Config.Node)
 	for _, area := range p.Areas.Names() {
 		var serving []string
@@ -93,7 +97,7 @@ func (d Distribution) wantedCopies() []*copies {
 			}
 		}
 		serving = slices.Compact(slices.Sorted(slices.Values(serving)))
-		wanted = append(wanted, &copies{name: "live voters of area " + area, voters: serving, needed: (len(serving) + 1) / 2})
+		wanted = append(wanted, &copies{name: "live voters of area " + area, what: what, has: has, voters: serving, needed: (len(serving) + 1) / 2})
 	}
 	return wanted
 }
@@ -105,6 +109,10 @@ func (d Distribution) hasModule(ctx context.Context, voter string, r *registry.R
 	}
 	has, err := d.Peers.Has(ctx, voter, leader.Lack{Module: wallet.Hash(r.Module), MeterVersion: r.MeterVersion, FuelPerStep: r.FuelPerStep})
 	return err == nil && has || meshcall.OlderBuild(err)
+}
+
+func (d Distribution) hasModuleAndFiles(ctx context.Context, voter string, r *registry.Release) bool {
+	return d.hasModule(ctx, voter, r) && d.hasSignedFiles(ctx, voter, r)
 }
 
 // countVoters asks all voters at once, and counts those for which has returns true. It stops at

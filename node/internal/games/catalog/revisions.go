@@ -26,7 +26,7 @@ func (d Distribution) AwaitRevisions(ctx context.Context) error {
 	})
 }
 
-func (d Distribution) hasRevision(ctx context.Context, voter string, r *registry.Release) bool {
+func (d Distribution) hasSignedFiles(ctx context.Context, voter string, r *registry.Release) bool {
 	if voter == d.Config.Node {
 		return !slices.ContainsFunc(r.SignedFiles(), func(file registry.Digest) bool { return !d.Blobs.Has(blobs.Digest(file)) })
 	}
