@@ -445,6 +445,8 @@ test("the console says which area is cut off, what needs each, and whose backup 
     "us cut off, stops [] nova,old, stale (10 min)",
   ]);
   assert.equal(shown(statuses(true).slice(0, 3), [])[1], "us unreachable, stops [] nova,old, unknown");
+  const alarming = (answers) => areasOf(answers, []).flatMap((a) => (a.alarming ? a.area : []));
+  assert.deepEqual([statuses(false), statuses(true), statuses(true).slice(0, 3)].map(alarming), [[], ["us"], ["us"]]);
   const older = statuses(false).map((status) => ({ ...status, areas: undefined, directories: undefined }));
   assert.equal(shown(older, [{ configured: false }])[1], "us connected, stops [] undefined, none");
 

@@ -45,6 +45,8 @@ export function areasOf(answers: StatusResponse[], backups: GetBackupResponse[])
         area,
         state: cutOff ? "cut off" : up ? "connected" : "unreachable",
         shards,
+        // After a recovery, the shards of an unreachable area can run elsewhere.
+        alarming: Boolean(cutOff) || (!up && shards.some((s) => !replicas.some((r) => r.shard === s))),
         alsoStops,
         brands: listed.length > 0 ? distinct(brands).sort() : undefined,
         backup: backupOf(backups, area, shards),

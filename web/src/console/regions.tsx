@@ -120,7 +120,7 @@ export function Regions({ api }: { api: Api }) {
   const nodes = nodesOf(api, answers);
   const shards = shardsOf(answers, nodes);
   const areas = areasOf(answers, backups);
-  const cutOff = areas.filter((a) => a.state === "cut off").map((a) => `Area ${a.area} is cut off.`);
+  const alarms = areas.filter((a) => a.alarming).map((a) => `Area ${a.area} is ${a.state}.`);
   const fenced = whyFenced(backups);
   const byArea = nodes.toSorted((a, b) => (a.area ?? "").localeCompare(b.area ?? ""));
   const regions = [...new Set(byArea.map((n) => n.region))];
@@ -140,7 +140,7 @@ export function Regions({ api }: { api: Api }) {
   );
   const verdict = (): [Tone, string] => {
     if (fenced) return ["act", `${fenced} Run edgereel doctor.`];
-    if (cutOff.length > 0) return ["act", `${cutOff.join(" ")} Run edgereel doctor.`];
+    if (alarms.length > 0) return ["act", `${alarms.join(" ")} Run edgereel doctor.`];
     if (stopped.length > 0)
       return ["act", `${plural(stopped.length, "shard")} without a quorum. Restart the failed nodes.`];
     if (shards.some((s) => s.troubled.length > 0)) return ["act", "A replica is unhealthy."];

@@ -30,6 +30,22 @@ func (c *cluster) cutOffAreas() {
 	}
 }
 
+// unreachableAreas reports the areas that no responding node reaches. After a recovery, such an
+// area's shards can run elsewhere, so it must have one of which no replica responded.
+func (c *cluster) unreachableAreas() {
+	unseen := c.view.Unseen()
+	for _, a := range c.view.Areas() {
+		if a.State != admin.AreaUnreachable || !slices.ContainsFunc(a.Shards, func(shard uint32) bool { return slices.Contains(unseen, shard) }) {
+			continue
+		}
+		says := "neither this command nor the responding nodes reach it, so it is down, or cut off and still playing"
+		if len(a.Brands) > 0 {
+			says += "; the launches, new wallets and blocks of " + admin.BrandNames(a.Brands) + " need it"
+		}
+		c.fail("area "+a.Area, says, "run doctor in that area; only if it is lost for good, see docs/operate/disasters.md#restore-one-area")
+	}
+}
+
 // acrossCut reports whether the finding about an area explains that two nodes cannot reach each other.
 func (c *cluster) acrossCut(a, b string) bool {
 	a, b = c.view.AreaOf(a), c.view.AreaOf(b)

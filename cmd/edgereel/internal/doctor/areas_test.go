@@ -44,10 +44,13 @@ func TestDiagnose_AnAreaIsCutOff(t *testing.T) {
 		silent, failed string
 	}{
 		"a host that reaches every area": {"", "area ap"},
-		"the area that is cut off":       {"eu1 eu2 eu3 us1 us2 us3", "area ap, node eu1, node eu2, node eu3, node us1, node us2, node us3, shards 1, 2"},
-		"another area":                   {"ap1 ap2 ap3", "node ap1, node ap2, node ap3, shard 3"},
+		"the area that is cut off":       {"eu1 eu2 eu3 us1 us2 us3", "area ap, area eu, area us, node eu1, node eu2, node eu3, node us1, node us2, node us3, shards 1, 2"},
+		"another area":                   {"ap1 ap2 ap3", "area ap, node ap1, node ap2, node ap3, shard 3"},
 	} {
-		nodes := withAreaCutOff(t)
+		nodes, ending := withBrands(withAreaCutOff(t), false), "play continues in shard 3"
+		if from == "another area" {
+			ending = "blocks of nova need it"
+		}
 		for i := range nodes {
 			if slices.Contains(strings.Fields(test.silent), nodes[i].Name) {
 				silent(&nodes[i])
@@ -58,8 +61,8 @@ func TestDiagnose_AnAreaIsCutOff(t *testing.T) {
 			if f.State == finding.Failed {
 				failed = append(failed, f.Check)
 			}
-			if f.Check == "area ap" && !strings.HasSuffix(f.Says, "play continues in shard 3") {
-				t.Errorf("from %s: the finding does not say what continues: %s", from, f.Says)
+			if f.Check == "area ap" && !strings.HasSuffix(f.Says, ending) {
+				t.Errorf("from %s: the finding does not end in %q: %s", from, ending, f.Says)
 			}
 		}
 		if got := strings.Join(failed, ", "); got != test.failed {
