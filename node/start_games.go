@@ -59,9 +59,7 @@ func (n *Node) startRegistry() error {
 
 func (n *Node) openRegistryLog(machine *registry.Machine) (err error) {
 	log := n.log.With("group", replica.RegistryGroup)
-	timers := peers.Timers(&n.cfg, n.store)
-	timers.Heartbeat = max(timers.Heartbeat, peers.RegistryHeartbeat)
-	timers.Election = max(timers.Election, timers.Heartbeat)
+	timers := peers.RegistryTimers(&n.cfg, n.store)
 	timers.SnapshotEntries, timers.TrailingEntries = registrySnapshotEntries, registryTrailingEntries
 	n.registryLog, n.registryAtStart, err = n.manager.OpenRegistry(n.cfg.Registry.Voters, n.cfg.Registry.Join, func() plain.Config {
 		return plain.Config{

@@ -45,7 +45,7 @@ func inBubble(t *testing.T, test func(*testing.T)) {
 
 func withWorld(t *testing.T, cfg ClusterConfig, test func(*areaWorld)) {
 	t.Helper()
-	cfg.Dir, cfg.Raft, cfg.SegmentRecords = t.TempDir(), config.Raft{DiskTimeoutMS: 20_000}, cmp.Or(cfg.SegmentRecords, 4096)
+	cfg.Dir, cfg.Raft, cfg.SegmentRecords = t.TempDir(), config.Raft{HeartbeatMS: cfg.Heartbeat.Milliseconds(), DiskTimeoutMS: 20_000}, cmp.Or(cfg.SegmentRecords, 4096)
 	c, err := NewCluster(t.Context(), cfg)
 	if err != nil {
 		t.Fatal(err)

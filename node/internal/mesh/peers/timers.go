@@ -22,6 +22,16 @@ func Timers(cfg *config.Config, store *storage.Store) consensus.Timers {
 	return t.Fit(startingRoundTrip(store.Mark, cfg.Emulation.Delays), 0, acrossRegions(cfg))
 }
 
+// RegistryTimers is Timers for the registry. Its followers serve reads, and wait only a second for
+// the latest commit, so no setting may delay that.
+func RegistryTimers(cfg *config.Config, store *storage.Store) consensus.Timers {
+	t := Timers(cfg, store)
+	t.Heartbeat = max(t.Heartbeat, RegistryHeartbeat)
+	t.Election = max(t.Election, t.Heartbeat)
+	t.Commit = min(t.Commit, idleCommit)
+	return t
+}
+
 // RegistryHeartbeat is the registry's minimum heartbeat timeout. No ordinary spin waits
 // for the registry, so it can fail over more slowly than a shard.
 const RegistryHeartbeat = 300 * time.Millisecond
