@@ -346,6 +346,8 @@ var questionsV060 = []question{
 	{run: "cluster activate --draw-algorithm 2 --cap-rule 2"},
 }
 
+const brandWithoutArea = `{"operator":"vesta","create":true,"jurisdiction":"demo","reason":"test"}`
+
 // questionsV070 are the calls that v0.7.0 added.
 var questionsV070 = []question{
 	// Display names stay unless a request removes them.
@@ -360,13 +362,13 @@ var questionsV070 = []question{
 	{call: "UpgradeService/Hold", body: `{"cap_rule":3}`},
 	{run: "cluster activate --cap-rule 3"},
 
-	// An area. From here on, a new brand needs one, and its wallets need no home region.
+	// An area. The wallets of a brand that is created there need no home region.
 	{call: "PlacementService/PlanRebalance", body: `{"goal":{"areas":[{"name":"world","regions":["eu-west","us-east","ap-south"]}]}}`},
 	{run: "cluster rebalance --area world=eu-west,us-east,ap-south --pause 0s --yes --json"},
 	{call: "PlacementService/GetPlacement", body: `{}`, until: `"world"`},
-	{call: "BrandService/SetBrand", body: `{"operator":"terra","create":true,"jurisdiction":"demo","reason":"test"}`},
 	{call: "BrandService/SetBrand", body: `{"operator":"terra","create":true,"jurisdiction":"demo","area":"world","reason":"test"}`},
 	{run: "operator create mars --jurisdiction demo --area world --reason test --json"},
 	{run: "cluster issue-token terra --role operator --json", keep: map[string]string{"terra": "prints.token"}},
 	{call: "OperatorService/OpenWallet", as: "terra", body: `{"player":"tess","currency":"EUR"}`},
+	{call: "BrandService/SetBrand", body: brandWithoutArea},
 }

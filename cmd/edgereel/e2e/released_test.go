@@ -31,6 +31,11 @@ var corrected = map[released.Release]map[string]string{released.V010: {
 	"PlayerService/ListGames text/plain {}: status: 415 in place of 400": "they know a wrong content type by it",
 }, released.V030: {
 	`PlayerService/Play nina {"wallet":"$third","session":"$session","step":1,"mode":"base","stake_minor":100}: answer.details[0].debug.resumeAtMs: missing`: "under the GB profile, waiting must not raise a limit without a confirmation",
+}, released.V070: {
+	"BrandService/SetBrand " + brandWithoutArea + ": status: 200 in place of 400": "the refusal broke the programs of v0.6.0, which cannot name an area",
+	"BrandService/SetBrand " + brandWithoutArea + ": answer.code: missing":        "the same",
+	"BrandService/SetBrand " + brandWithoutArea + ": answer.details: missing":     "the same",
+	"BrandService/SetBrand " + brandWithoutArea + ": answer.message: missing":     "the same",
 }}
 
 // auditEvents matches the one position that the audit log moves. The registry commits two
