@@ -31,7 +31,7 @@ func (c *Cluster) Administer(ctx context.Context, token string, args ...string) 
 	cmd.Stderr, cmd.Env = &messages, append(child.WithoutSettings(os.Environ()), "EDGEREEL_CLUSTER="+file)
 	out, err := cmd.Output()
 	if err != nil {
-		return nil, fmt.Errorf("edgereel %q: %w: %s", args, err, &messages)
+		return nil, fmt.Errorf("run %s: %w: %s", cmd, err, &messages)
 	}
 	return out, nil
 }
