@@ -75,8 +75,9 @@ type handle struct {
 	// served is the node that completed the last call.
 	served *node
 	// leads is the shard leader that committed the last operation, or nil if unknown.
-	leads  *node
-	detour detour
+	leads *node
+	// detour is nil unless the caller has been directed to another area.
+	detour *detour
 	// inRound keeps the caller on its node while a game round is open, unless the node
 	// fails.
 	inRound bool
@@ -335,8 +336,8 @@ func (h *handle) learn(op operation, response proto.Message) {
 	if !h.isPlayer {
 		h.c.noteLeader(walletOf(op), h.leads)
 	}
-	if h.detour.wallet == walletOf(op) && !slices.Contains(h.detour.nodes, name) {
-		h.detour = detour{} // the leader has moved
+	if h.detour.isFor(op) && !slices.Contains(h.detour.nodes, name) {
+		h.detour = nil // the leader has moved
 	}
 }
 

@@ -18,6 +18,8 @@ type detour struct {
 	until  time.Time
 }
 
+func (d *detour) isFor(op operation) bool { return d != nil && d.wallet == walletOf(op) }
+
 func walletOf(op operation) string {
 	if request, ok := op.request.(interface{ GetWallet() string }); ok {
 		return request.GetWallet()
@@ -27,7 +29,7 @@ func walletOf(op operation) string {
 
 // onDetour returns the node at which a call starts if its caller is on a detour, or else nil.
 func (h *handle) onDetour(op operation) *node {
-	if !h.c.cfg.Now().Before(h.detour.until) || h.detour.wallet != walletOf(op) {
+	if !h.detour.isFor(op) || !h.c.cfg.Now().Before(h.detour.until) {
 		return nil
 	}
 	return h.bestOf(h.detour.nodes, func(n *node) bool { return !h.c.avoids(n.index) })
@@ -101,7 +103,7 @@ func (h *handle) noteDetour(op operation, p *progress) {
 		h.c.noteAliases(p.strangers, h.at)
 	}
 	if p.wasDirectedTo(h.at) {
-		h.detour = detour{walletOf(op), p.directed, h.c.cfg.Now().Add(detourFor)}
+		h.detour = &detour{walletOf(op), p.directed, h.c.cfg.Now().Add(detourFor)}
 	}
 }
 
