@@ -129,7 +129,8 @@ func TestLong_AreaIsLostAgainWithinTheGap(t *testing.T) {
 	})
 }
 
-// Key files and a loss limit are made after the area has stopped reaching the backup.
+// Key files and a loss limit are made after the area has stopped reaching the backup. The survivor
+// has lost its key files: only a quorum must have stored one, so any single voter may lack it.
 func TestLong_AreaKeepsKeysAndLimits(t *testing.T) {
 	tier.Long(t)
 	for name, c := range map[string]struct {
@@ -161,6 +162,15 @@ func TestLong_AreaKeepsKeysAndLimits(t *testing.T) {
 					w.must(err)
 					wait.For(w.ctx, time.Second)
 					w.Kill(0, membersOf(us)...)
+					for _, i := range c.survivors {
+						files, _ := filepath.Glob(filepath.Join(w.members[i].config.Data, "expired", "*", "*.keys"))
+						if len(files) == 0 {
+							t.Error("the survivor has no key file to lose")
+						}
+						for _, file := range files {
+							w.must(os.Remove(file))
+						}
+					}
 					_, dir := w.restoreArea(us, c.survivors...)
 					if files, _ := filepath.Glob(filepath.Join(dir.Node("us-east-1"), "data", "*", "*", "*.keys")); len(files) == 0 {
 						t.Error("the restored voter has no key file")

@@ -14,6 +14,7 @@ import (
 	"github.com/edgereel/edgereel/internal/cluster/keyfiles"
 	"github.com/edgereel/edgereel/internal/cluster/replica"
 	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/wallet"
 )
 
 // Survivor is the data directory of a stopped voter of the area. The caller closes its store.
@@ -105,24 +106,39 @@ func (r *run) checkContinues(ctx context.Context, shard uint32, from survivingLo
 }
 
 func (r *run) applySurvivor(ctx context.Context, s *shard, from survivingLog, first uint64) error {
-	backedUp := len(s.state.Shard.KeyFiles())
 	for index := first; index <= from.last.Index; index++ {
 		var entry raft.Log
 		err := cmp.Or(ctx.Err(), from.log.GetLog(index, &entry))
 		if err == nil && entry.Type == raft.LogCommand {
-			_, err = s.state.Apply(entry.Data)
+			err = r.applyWithKeyFiles(s, entry.Data)
 		}
 		if err != nil {
 			return fmt.Errorf("apply entry %d of %s: %w", index, from.dir, err)
 		}
 	}
-	for _, file := range s.state.Shard.KeyFiles()[backedUp:] {
-		content, err := keyfiles.DirOf(from.dir, s.Shard).Export(file)
-		if err == nil {
-			err = keyfiles.DirOf(r.workDir, s.Shard).Import(file, content)
+	return nil
+}
+
+// applyWithKeyFiles applies an entry, and stores the key files that it adds. It makes them from the
+// keys in memory, because a survivor need not be in the quorum that has stored them (PROTOCOL 53).
+func (r *run) applyWithKeyFiles(s *shard, data []byte) error {
+	entry, err := wallet.DecodeEntry(data)
+	if err != nil {
+		return err
+	}
+	state, contents := s.state.Shard, map[uint32][]byte{}
+	for _, op := range entry.Ops {
+		if offload, ok := op.(*wallet.OffloadKeys); ok {
+			contents[offload.File.Keys] = state.NextKeyFile(offload.File.Keys)
 		}
-		if err != nil {
-			return fmt.Errorf("copy the idempotency keys of %s: %w", from.dir, err)
+	}
+	known := len(state.KeyFiles())
+	if _, err := s.state.Apply(data); err != nil {
+		return err
+	}
+	for _, file := range state.KeyFiles()[known:] {
+		if err := keyfiles.DirOf(r.workDir, s.Shard).Write(file, contents[file.Keys]); err != nil {
+			return fmt.Errorf("store the idempotency keys: %w", err)
 		}
 	}
 	return nil
