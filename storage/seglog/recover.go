@@ -22,6 +22,7 @@ type scan struct {
 	at    int64  // its offset
 	tail  int64  // end of the last batch
 	stop  *bad   // where and why the last non-empty segment ends
+	buf   []byte // holds one segment at a time
 }
 
 // bad describes the position at which a segment's valid batches end.
@@ -140,12 +141,26 @@ func (l *Log) openSegment(n uint64, s *scan) error {
 	return nil
 }
 
+// read returns a segment's content, which is valid until the next call. One buffer serves all
+// segments, because the page faults of fresh memory cost more than the copy.
+func (s *scan) read(seg *segment) ([]byte, error) {
+	s.last = slices.Clone(s.last) // it points into the buffer
+	s.buf = slices.Grow(s.buf[:0], int(seg.size))
+	b := s.buf[:seg.size:seg.size]
+	n, err := seg.file.ReadAt(b, 0)
+	if err != nil && !errors.Is(err, io.EOF) {
+		return nil, fmt.Errorf("read %s: %w", seg.name(), err)
+	}
+	clear(b[n:])
+	return b, nil
+}
+
 // segment reads the batches of a segment.
 func (s *scan) segment(i int) error {
 	seg := s.log.order[i]
-	b := make([]byte, seg.size)
-	if _, err := seg.file.ReadAt(b, 0); err != nil && !errors.Is(err, io.EOF) {
-		return fmt.Errorf("read %s: %w", seg.name(), err)
+	b, err := s.read(seg)
+	if err != nil {
+		return err
 	}
 	s.log.report.Segments++
 	off := int64(sectorBytes)
