@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/internal/cluster/shardsettings"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -35,13 +34,13 @@ func (s Service) Inherit(ctx context.Context, shard uint32) error {
 }
 
 // inherit copies the selected settings other than blocks.
-func (s Service) inherit(ctx context.Context, group *consensus.Group, some selection) error {
-	others := slices.DeleteFunc(slices.Clone(s.Shards()), func(id uint32) bool { return id == group.Shard() })
-	all, err := s.read(ctx, others, some)
+func (s Service) inherit(ctx context.Context, shard Shard, req request) error {
+	others := slices.DeleteFunc(slices.Clone(s.Shards()), func(id uint32) bool { return id == req.Shard })
+	all, err := s.read(ctx, others, req.selection)
 	if err != nil {
 		return err
 	}
-	return s.adopt(ctx, group, shardsettings.Merge(all...))
+	return s.adopt(ctx, shard, shardsettings.Merge(all...))
 }
 
 // adopt fails while a new shard has yet to activate the version that the others' quarantines need.
@@ -58,7 +57,7 @@ func (s Service) adopt(ctx context.Context, shard Shard, want shardsettings.Sett
 // inheritBlocks copies one page of blocks, and returns its last operation if there is one. One
 // source is enough, because a change to a player's blocks succeeds only once every shard of the
 // directory has it, and an added shard holds no directory of an existing operator.
-func (s Service) inheritBlocks(ctx context.Context, group *consensus.Group, after []byte) ([]wallet.Op, error) {
+func (s Service) inheritBlocks(ctx context.Context, shard Shard, after []byte) ([]wallet.Op, error) {
 	ops, err := s.ask(ctx, request{Shard: s.Shards()[0], BlocksAfter: after})
 	// A leader at v0.3.0 ignores BlocksAfter, and returns the other settings.
 	ops = slices.DeleteFunc(ops, func(op wallet.Op) bool { return op.Kind() != wallet.KindBlock })
@@ -69,7 +68,7 @@ func (s Service) inheritBlocks(ctx context.Context, group *consensus.Group, afte
 	if err != nil {
 		return nil, err
 	}
-	return ops[len(ops)-1:], Supply(ctx, group, page, s.copied())
+	return ops[len(ops)-1:], Supply(ctx, shard, page, s.copied())
 }
 
 func (s Service) copied() wallet.Meta {

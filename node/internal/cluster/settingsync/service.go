@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/internal/cluster/replica"
 	"github.com/edgereel/edgereel/internal/cluster/shardsettings"
 	"github.com/edgereel/edgereel/internal/util/stall"
@@ -124,21 +125,28 @@ func (s Service) Serve(ctx context.Context, body []byte) ([]byte, error) {
 	return json.Marshal(encoded)
 }
 
-func (s Service) respond(ctx context.Context, req request) (_ []wallet.Op, err error) {
+func (s Service) respond(ctx context.Context, req request) ([]wallet.Op, error) {
 	r := s.Replicas.Get(req.Shard)
 	if r == nil || !r.Group.Leads() {
 		return nil, fmt.Errorf("%s does not lead shard %d", s.Node, req.Shard)
 	}
+	return s.respondAsLeader(ctx, r.Group, req)
+}
+
+func (s Service) respondAsLeader(ctx context.Context, shard Shard, req request) (_ []wallet.Op, err error) {
+	if err := awaitReady(ctx, shard); err != nil {
+		return nil, fmt.Errorf("the leader of shard %d is not ready: %w", req.Shard, err)
+	}
 	var settings shardsettings.Settings
 	switch blocks := len(req.BlocksAfter) == len(wallet.Hash{}); {
 	case len(req.Owed) > 0:
-		return nil, s.adoptOwed(ctx, r.Group, req.Owed)
+		return nil, s.adoptOwed(ctx, shard, req.Owed)
 	case req.Inherit && blocks:
-		return s.inheritBlocks(ctx, r.Group, req.BlocksAfter)
+		return s.inheritBlocks(ctx, shard, req.BlocksAfter)
 	case req.Inherit:
-		return nil, s.inherit(ctx, r.Group, req.selection)
+		return nil, s.inherit(ctx, shard, req)
 	case blocks:
-		r.Group.View(func(sh *wallet.Shard) {
+		shard.View(func(sh *wallet.Shard) {
 			settings.Players, err = sh.PlayerBlocksAfter(wallet.Hash(req.BlocksAfter), pagePlayers)
 		})
 		if err != nil {
@@ -146,6 +154,19 @@ func (s Service) respond(ctx context.Context, req request) (_ []wallet.Op, err e
 		}
 		return blocksPage(settings.Players, s.copied())
 	}
-	r.Group.View(func(sh *wallet.Shard) { settings = req.of(sh) })
+	shard.View(func(sh *wallet.Shard) { settings = req.of(sh) })
 	return settings.Ops(s.copied())
+}
+
+// awaitReady waits until a new leader has applied the entries of earlier terms and its bootstrap
+// operations. Until then, its state may lack a block or a halt that was acknowledged. The task
+// commits nothing, and names a wallet because a shard-wide task would hold up the others.
+func awaitReady(ctx context.Context, shard Shard) error {
+	_, err := shard.Submit(ctx, consensus.Task{
+		Wallet: wallet.ID{1}, Priority: consensus.PriorityHigh,
+		Prepare: func(context.Context, func(func(*wallet.Shard))) (wallet.Op, *wallet.Result, error) {
+			return nil, &wallet.Result{Effect: wallet.Applied}, nil
+		},
+	})
+	return err
 }
