@@ -142,7 +142,7 @@ func (l *Log) openSegment(n uint64, s *scan) error {
 }
 
 // read returns a segment's content, which is valid until the next call. One buffer serves all
-// segments, because the page faults of fresh memory cost more than the copy.
+// segments, which keeps the peak memory of a start low.
 func (s *scan) read(seg *segment) ([]byte, error) {
 	s.last = slices.Clone(s.last) // it points into the buffer
 	s.buf = slices.Grow(s.buf[:0], int(seg.size))
