@@ -54,14 +54,23 @@ func newProvider(cfg Config, log *slog.Logger, kept *recent, metrics *Metrics) *
 
 // newExporter logs where the traces go. It returns nil if the settings are wrong.
 func (cfg Config) newExporter(log *slog.Logger) sdktrace.SpanExporter {
-	target, setBy := cfg.tracesTarget()
-	if target == nil {
+	endpoint, setBy := cfg.tracesEndpoint()
+	target, err := url.Parse(endpoint)
+	if err != nil || target.Host == "" || target.Scheme != "http" && target.Scheme != "https" {
 		log.Warn("no traces are sent, because the OTLP endpoint is not a URL such as http://collector:4318", "set_by", setBy)
 		return nil
 	}
+	var options []otlptracehttp.Option
+	if exporterReadsIt := strings.HasPrefix(setBy, "OTEL_"); !exporterReadsIt {
+		// Collector documentation usually shows only the host and port, but that URL returns 404.
+		if strings.Trim(target.Path, "/") == "" {
+			target = target.JoinPath("v1", "traces")
+		}
+		options = append(options, otlptracehttp.WithEndpointURL(target.String()))
+	}
 	// This does not connect, so an unreachable collector cannot prevent startup.
 	exporter, err := stall.OnFile(context.Background(), "a certificate file of OTEL_EXPORTER_OTLP_*", func() (sdktrace.SpanExporter, error) {
-		return otlptracehttp.New(context.Background(), otlptracehttp.WithEndpointURL(target.String()))
+		return otlptracehttp.New(context.Background(), options...)
 	})
 	if err != nil {
 		log.Warn("no traces are sent; check the endpoint and the OTEL_* variables", "error", err)
@@ -72,47 +81,21 @@ func (cfg Config) newExporter(log *slog.Logger) sdktrace.SpanExporter {
 	return exporter
 }
 
-// tracesTarget returns the URL for traces, which is nil if it is invalid, and the setting that gave it.
-func (cfg Config) tracesTarget() (target *url.URL, setBy string) {
-	const forTraces, forAll = "OTEL_EXPORTER_OTLP_TRACES_ENDPOINT", "OTEL_EXPORTER_OTLP_ENDPOINT"
-	var endpoint string
-	switch {
-	case cfg.OTLPEndpoint != "":
-		endpoint, setBy = cfg.OTLPEndpoint, "telemetry.otlp_endpoint"
-	case cfg.exactVariable(forTraces) != "":
-		endpoint, setBy = cfg.exactVariable(forTraces), forTraces
-	case cfg.exactVariable(forAll) != "":
-		endpoint, setBy = cfg.exactVariable(forAll), forAll
-	default:
-		endpoint, setBy = cfg.defaultEndpoint(), "default"
+// tracesEndpoint returns the collector's URL and the setting that gave it. The default is the
+// specification's for OTLP over HTTP, unless the variables ask for TLS, as the Go SDK's own default does.
+func (cfg Config) tracesEndpoint() (endpoint, setBy string) {
+	if cfg.OTLPEndpoint != "" {
+		return cfg.OTLPEndpoint, "telemetry.otlp_endpoint"
 	}
-	target, err := url.Parse(endpoint)
-	if err != nil || target.Host == "" || target.Scheme != "http" && target.Scheme != "https" {
-		return nil, setBy
-	}
-	if setBy != "telemetry.otlp_endpoint" { // as in the Go SDK, this variable outranks the scheme
-		switch cfg.otlpVariable("INSECURE") {
-		case "true":
-			target.Scheme = "http"
-		case "false":
-			target.Scheme = "https"
+	for _, name := range []string{"OTEL_EXPORTER_OTLP_TRACES_ENDPOINT", "OTEL_EXPORTER_OTLP_ENDPOINT"} {
+		if endpoint := cfg.exactVariable(name); endpoint != "" {
+			return endpoint, name
 		}
 	}
-	// Collector documentation usually shows only the host and port, but that URL returns 404.
-	lacksPath := strings.Trim(target.Path, "/") == ""
-	if setBy == forAll || lacksPath && setBy != forTraces {
-		target = target.JoinPath("v1", "traces")
+	if cfg.otlpVariable("INSECURE") == "false" || cfg.otlpVariable("CERTIFICATE") != "" || cfg.otlpVariable("CLIENT_CERTIFICATE") != "" {
+		return "https://localhost:4318", "default"
 	}
-	return target, setBy
-}
-
-// defaultEndpoint is the specification's default for OTLP over HTTP. The Go SDK's own uses TLS, which
-// remains for a node whose variables name a certificate.
-func (cfg Config) defaultEndpoint() string {
-	if cfg.otlpVariable("CERTIFICATE") != "" || cfg.otlpVariable("CLIENT_CERTIFICATE") != "" {
-		return "https://localhost:4318"
-	}
-	return "http://localhost:4318"
+	return "http://localhost:4318", "default"
 }
 
 // exactVariable returns an environment variable, if the environment applies.

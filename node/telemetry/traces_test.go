@@ -86,7 +86,26 @@ func TestTraces_StandardVariables(t *testing.T) {
 	}
 }
 
-// No span is started, so nothing is sent to these addresses. The log has the URL that the exporter is given.
+func TestTraces_AnHTTPSEndpointOutranksTheInsecureVariable(t *testing.T) {
+	keys := make(chan string, 1)
+	collector := httptest.NewTLSServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { keys <- r.Header.Get("X-Api-Key") }))
+	defer collector.Close()
+	setOnlyVariables(t, "OTEL_EXPORTER_OTLP_INSECURE=true OTEL_EXPORTER_OTLP_HEADERS=x-api-key=secret OTEL_EXPORTER_OTLP_ENDPOINT="+collector.URL)
+	t.Setenv("OTEL_EXPORTER_OTLP_CERTIFICATE", writeCertificate(t))
+	var log bytes.Buffer
+	tel := newTelemetry(t, telemetry.Config{OwnsProcess: true, LogOutput: &log})
+	_, span := tel.Tracer.Start(t.Context(), "commit")
+	span.End()
+	if err := tel.Close(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	close(keys)
+	if <-keys != "secret" {
+		t.Errorf("nothing arrived over TLS:\n%s", &log)
+	}
+}
+
+// No span is started, so nothing is sent to these addresses.
 func TestTraces_LogTheirCollector(t *testing.T) {
 	const otlp, plain, encrypted = "OTEL_TRACES_EXPORTER=otlp ", "http://localhost:4318 default", "https://localhost:4318 default"
 	for environment, want := range map[string]string{
@@ -99,8 +118,8 @@ func TestTraces_LogTheirCollector(t *testing.T) {
 		otlp + "OTEL_EXPORTER_OTLP_INSECURE=false":                                       encrypted,
 		otlp + "OTEL_EXPORTER_OTLP_CERTIFICATE=" + writeCertificate(t):                   encrypted,
 		"OTEL_EXPORTER_OTLP_ENDPOINT=https://ann:secret@a.invalid/secret?key=secret":     "https://a.invalid OTEL_EXPORTER_OTLP_ENDPOINT",
-		"OTEL_EXPORTER_OTLP_ENDPOINT=https://a.invalid OTEL_EXPORTER_OTLP_INSECURE=true": "http://a.invalid OTEL_EXPORTER_OTLP_ENDPOINT",
-		"OTEL_EXPORTER_OTLP_ENDPOINT=http://a.invalid OTEL_EXPORTER_OTLP_INSECURE=false": "https://a.invalid OTEL_EXPORTER_OTLP_ENDPOINT",
+		"OTEL_EXPORTER_OTLP_ENDPOINT=https://a.invalid OTEL_EXPORTER_OTLP_INSECURE=true": "https://a.invalid OTEL_EXPORTER_OTLP_ENDPOINT",
+		"OTEL_EXPORTER_OTLP_ENDPOINT=http://a.invalid OTEL_EXPORTER_OTLP_INSECURE=false": "http://a.invalid OTEL_EXPORTER_OTLP_ENDPOINT",
 		"OTEL_EXPORTER_OTLP_TRACES_ENDPOINT=ann:secret@a.invalid":                        "",
 	} {
 		setOnlyVariables(t, environment)
