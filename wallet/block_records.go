@@ -4,11 +4,17 @@ import (
 	"cmp"
 	"math"
 	"slices"
+	"strconv"
+	"strings"
 )
 
 // versionProtection is the first version with independent blocks, player limits and
 // reality checks.
 const versionProtection = 6
+
+// versionNamedBlocks is the first version in which an unblock must name its block, unless
+// there is no doubt about it.
+const versionNamedBlocks = 12
 
 // Self-exclusions have their own bound, so that other blocks cannot crowd them out.
 const (
@@ -35,7 +41,8 @@ type BlockRecord struct {
 	// UntilMS is the end of the term, or 0 if there is none.
 	UntilMS       int64
 	SelfExclusion bool
-	// NeedsID is true if only an unblock with the block's ID lifts it.
+	// NeedsID is true if the block was placed with an ID or a term, so that only an unblock with
+	// its ID lifts it.
 	NeedsID bool
 	// Expires is true if the block ends at UntilMS by itself. Lifting a self-exclusion only
 	// sets this flag, so one that was lifted under a wrong clock returns with the right time.
@@ -76,7 +83,7 @@ func (list BlockRecords) AddsTo(old BlockRecords) bool {
 }
 
 // place returns the list with a new block. It may modify the list.
-func (list BlockRecords) place(o *Block, nowMS int64) (BlockRecords, error) {
+func (list BlockRecords) place(o *Block, nowMS int64, version uint8) (BlockRecords, error) {
 	c := o.Change
 	b := BlockRecord{
 		BlockOrigin: BlockOrigin{o.Reason, o.Person, nowMS}, ID: cmp.Or(c.ID, o.Key), Blocked: o.Blocked, UntilMS: c.UntilMS,
@@ -101,7 +108,7 @@ func (list BlockRecords) place(o *Block, nowMS int64) (BlockRecords, error) {
 	if b.SelfExclusion {
 		return list.withSelfExclusion(b), nil
 	}
-	return list.withOrdinary(b, nowMS)
+	return list.withOrdinary(b, nowMS, version)
 }
 
 func (b BlockRecord) sameTerms(other BlockRecord) bool {
@@ -126,7 +133,7 @@ func (list BlockRecords) withSelfExclusion(b BlockRecord) BlockRecords {
 	return append(list, b)
 }
 
-func (list BlockRecords) withOrdinary(b BlockRecord, nowMS int64) (BlockRecords, error) {
+func (list BlockRecords) withOrdinary(b BlockRecord, nowMS int64, version uint8) (BlockRecords, error) {
 	room := maxOrdinaryBlocks + len(list.selfExclusions())
 	if len(list) >= room {
 		list = slices.DeleteFunc(list, func(old BlockRecord) bool { return !old.SelfExclusion && !old.Active(nowMS) })
@@ -134,11 +141,10 @@ func (list BlockRecords) withOrdinary(b BlockRecord, nowMS int64) (BlockRecords,
 	if len(list) < room {
 		return append(list, b), nil
 	}
-	if b.NeedsID {
+	if b.NeedsID || version >= versionNamedBlocks {
 		return nil, refuse(CodeTooManyBlocks, "the player already has %d blocks", maxOrdinaryBlocks)
 	}
-	// Programs written for v0.2.0 know no bound. Their blocks are lifted together, so one
-	// record can stand for several.
+	// Earlier versions lift all such blocks together, so one record can stand for several.
 	for i, old := range slices.Backward(list) {
 		if !old.NeedsID {
 			list[i].Blocked |= b.Blocked
@@ -149,8 +155,11 @@ func (list BlockRecords) withOrdinary(b BlockRecord, nowMS int64) (BlockRecords,
 }
 
 // lift returns the list after an unblock. It may modify the list.
-func (list BlockRecords) lift(id string, nowMS int64) (BlockRecords, error) {
+func (list BlockRecords) lift(id string, nowMS int64, version uint8) (BlockRecords, error) {
 	if id == "" {
+		if err := list.checkUnambiguous(); err != nil && version >= versionNamedBlocks {
+			return nil, err
+		}
 		return list.liftWithoutID(nowMS)
 	}
 	i := slices.IndexFunc(list, func(b BlockRecord) bool { return b.ID == id && b.Active(nowMS) })
@@ -164,6 +173,27 @@ func (list BlockRecords) lift(id string, nowMS int64) (BlockRecords, error) {
 	}
 	list[i].Expires = true
 	return list, nil
+}
+
+// checkUnambiguous refuses an unblock without an ID that would lift a money freeze or more
+// than one block, because somebody else may have placed them.
+func (list BlockRecords) checkUnambiguous() error {
+	var ids []string
+	freezes := false
+	for _, b := range list {
+		if b.NeedsID {
+			continue
+		}
+		id := strconv.Quote(b.ID)
+		if b.Blocked&BlockedWithdraw != 0 {
+			id, freezes = id+" (freezes money)", true
+		}
+		ids = append(ids, id)
+	}
+	if freezes || len(ids) > 1 {
+		return refuse(CodeUnknownBlock, "name the block to lift by its id: %s", strings.Join(ids, ", "))
+	}
+	return nil
 }
 
 // liftWithoutID refuses an unblock that lifts nothing and leaves the player blocked.

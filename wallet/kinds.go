@@ -26,7 +26,8 @@ import (
 //   - Version 10 adds cap rule 3. A step of the clocks no longer stalls shard time or shortens a wait.
 //   - Version 11 lets no timestamp from another shard or a restored cluster end a limit early.
 //     OffloadKeys moves keys of any age to files, with their records.
-const Version uint8 = 11
+//   - Version 12 lets an unblock without an ID lift only a single block, and never a money freeze.
+const Version uint8 = 12
 
 // versionReleases is the first ledger version with the Release operation and with
 // statistics on each build's rounds.

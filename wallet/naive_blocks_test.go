@@ -1,8 +1,11 @@
 package wallet_test
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
 	"math/rand/v2"
+	"slices"
 	"testing"
 
 	"github.com/edgereel/edgereel/wallet"
@@ -12,9 +15,10 @@ type naiveBlock struct {
 	what    wallet.Blocked
 	untilMS int64
 	self    bool
+	unnamed bool
 }
 
-// naiveBlocks holds the blocks in force by id. Those without an id share the key "".
+// naiveBlocks holds the blocks in force by id. One that was placed without an id has its key.
 type naiveBlocks map[string]naiveBlock
 
 // at drops the expired blocks, and returns what the others refuse.
@@ -31,14 +35,21 @@ func (n naiveBlocks) at(ms int64) (all wallet.Blocked) {
 // place and lift report whether the request is accepted.
 func (n naiveBlocks) place(id string, b naiveBlock) bool {
 	old, found := n[id]
-	if found && id != "" && !b.self {
+	if found && !b.self {
 		return old == b
 	}
-	n[id] = naiveBlock{old.what | b.what, max(old.untilMS, b.untilMS), b.self}
+	n[id] = naiveBlock{old.what | b.what, max(old.untilMS, b.untilMS), b.self, b.unnamed}
 	return true
 }
 
+func (n naiveBlocks) unnamed() []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(n)), func(id string) bool { return !n[id].unnamed })
+}
+
 func (n naiveBlocks) lift(id string, ms int64) bool {
+	if ids := n.unnamed(); id == "" && len(ids) == 1 && n[ids[0]].what != noAccess {
+		id = ids[0]
+	}
 	if b, found := n[id]; !found || b.self && ms < b.untilMS {
 		return id == "" && len(n) == 0
 	}
@@ -47,7 +58,7 @@ func (n naiveBlocks) lift(id string, ms int64) bool {
 }
 
 func drawBlock(r *rand.Rand, id string, ms int64) naiveBlock {
-	b := naiveBlock{what: []wallet.Blocked{wallet.BlockedPlay, noPlay, noAccess}[r.IntN(3)]}
+	b := naiveBlock{what: []wallet.Blocked{wallet.BlockedPlay, noPlay, noAccess}[r.IntN(3)], unnamed: id == ""}
 	if b.self = id == "request" || id == "register"; b.self {
 		b.what = noPlay
 	}
@@ -73,8 +84,11 @@ func TestShard_NaiveBlocks(t *testing.T) {
 		var want bool
 		if r.IntN(4) == 0 {
 			b = drawBlock(r, name, w.nowMS)
-			want = n.place(name, b)
+			want = n.place(cmp.Or(name, w.blockChange(0, wallet.BlockChange{}).Key), b)
 		} else {
+			if ids := n.unnamed(); name == "" && len(ids) > 0 && r.IntN(2) == 0 {
+				name = ids[r.IntN(len(ids))]
+			}
 			want = n.lift(name, w.nowMS)
 		}
 		op := w.blockChange(b.what, wallet.BlockChange{ID: name, UntilMS: b.untilMS, SelfExclusion: b.self})

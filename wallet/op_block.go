@@ -55,7 +55,7 @@ type Block struct {
 // BlockChange describes the block to place or lift.
 type BlockChange struct {
 	// If ID is empty, a block takes its ID from the idempotency key, and an unblock lifts
-	// all blocks that need no ID.
+	// the block that needs no ID; see checkUnambiguous.
 	ID            string
 	UntilMS       int64
 	SelfExclusion bool
@@ -168,7 +168,7 @@ func (s *Shard) nextBlock(old *block, o *Block) (*block, *Result, error) {
 	if old != nil {
 		*b = *old
 	}
-	if err := b.carryOut(o, s.ClockMS()); err != nil {
+	if err := b.carryOut(o, s.ClockMS(), s.version); err != nil {
 		return nil, nil, err
 	}
 	b.seq, b.number = s.seq+1, max(b.number, o.Number)
@@ -289,7 +289,7 @@ func (a *account) blocked(what Blocked, nowMS int64) error {
 }
 
 // carryOut updates the blocks, and revokes the player's tokens if there is a new one.
-func (b *block) carryOut(o *Block, nowMS int64) (err error) {
+func (b *block) carryOut(o *Block, nowMS int64, version uint8) (err error) {
 	var next BlockRecords
 	switch {
 	case o.Copy != nil:
@@ -300,9 +300,9 @@ func (b *block) carryOut(o *Block, nowMS int64) (err error) {
 		}
 		return nil
 	case o.Blocked == 0:
-		next, err = b.all(o.Change.Legacy).lift(o.Change.ID, nowMS)
+		next, err = b.all(o.Change.Legacy).lift(o.Change.ID, nowMS, version)
 	default:
-		next, err = b.all(o.Change.Legacy).place(o, nowMS)
+		next, err = b.all(o.Change.Legacy).place(o, nowMS, version)
 	}
 	if err != nil {
 		return err

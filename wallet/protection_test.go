@@ -50,6 +50,42 @@ func TestBlocks_AreIndependent(t *testing.T) {
 	w.wantBlocked(noPlay, w.blockChange(noPlay, wallet.BlockChange{}), unblock)
 }
 
+func TestUnblock_LiftsOnlyWhatItNames(t *testing.T) {
+	w, _ := fundedWallet(t)
+	unnamed := func(what wallet.Blocked) *wallet.Block { return w.blockChange(what, wallet.BlockChange{}) }
+	lift := func(b *wallet.Block) *wallet.Block { return w.blockChange(0, wallet.BlockChange{ID: b.Key}) }
+	place := func(what wallet.Blocked) *wallet.Block {
+		b := unnamed(what)
+		w.must(b)
+		return b
+	}
+	freeze, reset := place(noAccess), place(noPlay)
+	w.refused(wallet.NotApplied, wallet.CodeUnknownBlock, unnamed(0))
+	w.wantBlocked(noAccess, lift(reset))
+	w.refused(wallet.NotApplied, wallet.CodeUnknownBlock, unnamed(0))
+	w.wantBlocked(0, lift(freeze))
+
+	first, _ := place(noPlay), place(wallet.BlockedPlay)
+	w.refused(wallet.NotApplied, wallet.CodeUnknownBlock, unnamed(0))
+	w.wantBlocked(wallet.BlockedPlay, lift(first))
+	w.wantBlocked(0, unnamed(0))
+
+	// A freeze must not join another block's record, whose id would lift both.
+	for range 16 {
+		place(noPlay)
+	}
+	w.refused(wallet.NotApplied, wallet.CodeTooManyBlocks, unnamed(noAccess))
+}
+
+func TestUnblock_Version11LiftsAllUnnamedBlocks(t *testing.T) {
+	w := newWorld(t)
+	w.must(&wallet.Activate{Version: 11})
+	w.open(1, 100)
+	w.wantBlocked(noAccess, w.blockChange(noAccess, wallet.BlockChange{}))
+	w.wantBlocked(noAccess, w.blockChange(noPlay, wallet.BlockChange{}))
+	w.wantBlocked(0, w.blockChange(0, wallet.BlockChange{}))
+}
+
 func TestSelfExclusion_CannotEndEarly(t *testing.T) {
 	w := newWorld(t)
 	w.must(&wallet.Activate{Version: 6})

@@ -2317,8 +2317,8 @@ type UnblockPlayerRequest struct {
 	Key    string `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
 	Person string `protobuf:"bytes,3,opt,name=person,proto3" json:"person,omitempty"`
 	Reason string `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
-	// The block to lift. If empty, all blocks are lifted that were placed without
-	// block_id, until_ms and self_exclusion.
+	// The block to lift. It may be empty if the player has only one block that was placed
+	// without block_id, until_ms and self_exclusion, and that block does not freeze money.
 	BlockId       string `protobuf:"bytes,5,opt,name=block_id,json=blockId,proto3" json:"block_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -47,7 +47,7 @@ type playerBlock struct {
 
 type playerUnblock struct {
 	orderFlags
-	ID string `help:"Block to lift (default: all that were placed without --id, a term or --self-exclusion)." placeholder:"ID"`
+	ID string `help:"Block to lift (default: the only one that was placed without --id, a term, --freeze-money or --self-exclusion)." placeholder:"ID"`
 }
 
 // blockResponse is the response of BlockPlayer or UnblockPlayer.
