@@ -1644,6 +1644,9 @@ type StatusResponse struct {
 	// How approvers are identified: "by-name" or "by-token". Empty if the responding
 	// node runs v0.2.0 or older.
 	Approvals string `protobuf:"bytes,13,opt,name=approvals,proto3" json:"approvals,omitempty"`
+	// True if approvals are "by-name" although this node's configuration does not say so. The
+	// next activation then needs a choice.
+	ApprovalsUnchosen bool `protobuf:"varint,60,opt,name=approvals_unchosen,json=approvalsUnchosen,proto3" json:"approvals_unchosen,omitempty"`
 	// The reasons why the node's readiness probe fails.
 	NotReady []string `protobuf:"bytes,14,rep,name=not_ready,json=notReady,proto3" json:"not_ready,omitempty"`
 	// Absent until the node has read its binary, or if it runs v0.4.0 or older.
@@ -1787,6 +1790,13 @@ func (x *StatusResponse) GetApprovals() string {
 		return x.Approvals
 	}
 	return ""
+}
+
+func (x *StatusResponse) GetApprovalsUnchosen() bool {
+	if x != nil {
+		return x.ApprovalsUnchosen
+	}
+	return false
 }
 
 func (x *StatusResponse) GetNotReady() []string {
@@ -3011,7 +3021,7 @@ const file_edgereel_v1_audit_proto_rawDesc = "" +
 	"\x04node\x18\x01 \x01(\tR\x04node\"\x0f\n" +
 	"\rDrainResponse\"2\n" +
 	"\rStatusRequest\x12!\n" +
-	"\fwith_metrics\x18\x01 \x01(\bR\vwithMetrics\"\xf3\x06\n" +
+	"\fwith_metrics\x18\x01 \x01(\bR\vwithMetrics\"\xa2\a\n" +
 	"\x0eStatusResponse\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x16\n" +
@@ -3026,7 +3036,8 @@ const file_edgereel_v1_audit_proto_rawDesc = "" +
 	" \x03(\rR\bshardIds\x12#\n" +
 	"\rrevoked_nodes\x18\v \x03(\tR\frevokedNodes\x12\x18\n" +
 	"\ametrics\x18\f \x01(\tR\ametrics\x12\x1c\n" +
-	"\tapprovals\x18\r \x01(\tR\tapprovals\x12\x1b\n" +
+	"\tapprovals\x18\r \x01(\tR\tapprovals\x12-\n" +
+	"\x12approvals_unchosen\x18< \x01(\bR\x11approvalsUnchosen\x12\x1b\n" +
 	"\tnot_ready\x18\x0e \x03(\tR\bnotReady\x122\n" +
 	"\adigests\x18\x14 \x01(\v2\x18.edgereel.v1.NodeDigestsR\adigests\x12+\n" +
 	"\x05links\x18\x19 \x03(\v2\x15.edgereel.v1.MeshLinkR\x05links\x12.\n" +

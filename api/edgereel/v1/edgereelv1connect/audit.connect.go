@@ -98,7 +98,8 @@ type AuditServiceClient interface {
 	GetShards(context.Context, *v1.GetShardsRequest) (*v1.GetShardsResponse, error)
 	// HashAt returns the journal's chain hash after the given sequence number.
 	HashAt(context.Context, *v1.HashAtRequest) (*v1.HashAtResponse, error)
-	// ReadJournal streams operations of one shard in order.
+	// ReadJournal streams operations of one shard in order. An auditor of one operator gets only
+	// the hashes of other operators' records, and of the steps of an open round with secret draws.
 	ReadJournal(context.Context, *v1.ReadJournalRequest) (AuditServiceReadJournalClientStream, error)
 	// Replay evaluates recorded game steps again in fresh instances.
 	Replay(context.Context, *v1.ReplayRequest) (*v1.ReplayResponse, error)
@@ -141,7 +142,8 @@ type AuditServiceHandler interface {
 	GetShards(context.Context, *v1.GetShardsRequest) (*v1.GetShardsResponse, error)
 	// HashAt returns the journal's chain hash after the given sequence number.
 	HashAt(context.Context, *v1.HashAtRequest) (*v1.HashAtResponse, error)
-	// ReadJournal streams operations of one shard in order.
+	// ReadJournal streams operations of one shard in order. An auditor of one operator gets only
+	// the hashes of other operators' records, and of the steps of an open round with secret draws.
 	ReadJournal(context.Context, *v1.ReadJournalRequest, AuditServiceReadJournalServerStream) error
 	// Replay evaluates recorded game steps again in fresh instances.
 	Replay(context.Context, *v1.ReplayRequest) (*v1.ReplayResponse, error)
