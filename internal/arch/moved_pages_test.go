@@ -26,6 +26,7 @@ var releasedPages = []string{
 	"operate/game-day.md", "operate/install.md", "reference/game-checks.md#releases-that-were-exposed",
 	"operate/kubernetes.md", "operate/members.md", "operate/monitoring.md",
 	"reference/abi.md", "reference/analytics.md", "reference/errors.md", "reference/node-yaml.md", "reference/report-schema.md",
+	"operate/disasters.md#restore-one-area", "reference/hosts.md#limits-and-growth", "reference/restore.md#one-area", "reference/slot-kit.md",
 }
 
 // topPages are the only real pages outside the readers' directories. Released help texts name

@@ -372,3 +372,28 @@ var questionsV070 = []question{
 	{call: "OperatorService/OpenWallet", as: "terra", body: `{"player":"tess","currency":"EUR"}`},
 	{call: "BrandService/SetBrand", body: brandWithoutArea},
 }
+
+// questionsV080 are the calls that v0.8.0 added.
+var questionsV080 = []question{
+	// A link to a round, which can read nothing else.
+	{call: "RoundLinkService/LinkRound", as: "nova", body: `{"round":"$round","language":"en"}`, keep: map[string]string{"link": "answer.url#round"}},
+	{call: "RoundLinkService/GetLinkedRound", as: "link", body: `{}`},
+	{call: "PlayerService/GetWallet", as: "link", body: `{"wallet":"$third"}`},
+	{call: "RoundLinkService/LinkRound", as: "luna", body: `{"round":"$round"}`},
+	{run: "player launch --round $fair --json"},
+
+	// A seamless brand with eight decimals that every site may frame, and a search for a casino's id.
+	{call: "BrandService/SetBrand", body: `{"operator":"demo-seamless","currencies":[{"currency":"BTC","exponent":8,"min_stake_minor":10,"max_stake_minor":50000}],"reason":"test"}`},
+	{run: "operator set demo-seamless --frame-origin * --reason test --json"},
+	{call: "OperatorService/LookUpTransaction", as: "casino", body: `{"wallet":"$fifth","transaction_id":"5f0c2b8a8b7d663d33639ba1b41011ae"}`},
+
+	// The state of the areas, and a preview of the cap rule.
+	{call: "ClusterService/Status", body: `{}`},
+	{run: "cluster status --json"},
+	{run: "cluster activate --cap-rule 3 --dry-run --json"},
+
+	// A page of releases, and a game from a template.
+	{call: "StudioService/ListReleases", body: `{"page_releases":1}`, keep: map[string]string{"next_game": "answer.nextGame"}},
+	{call: "StudioService/ListReleases", body: `{"page_releases":1,"from_game":"$next_game"}`},
+	{run: "studio init gem-fall --lang rust --template cluster --json"},
+}

@@ -85,7 +85,7 @@ func TestReleased_Answers(t *testing.T) {
 
 // questionsUpTo returns the calls that a release supports, oldest first.
 func questionsUpTo(r released.Release) []question {
-	added := [][]question{questionsV010, questionsV020, questionsV030, questionsV040, questionsV050, questionsV060, questionsV070}
+	added := [][]question{questionsV010, questionsV020, questionsV030, questionsV040, questionsV050, questionsV060, questionsV070, questionsV080}
 	return slices.Concat(added[:slices.Index(released.All, r)+1]...)
 }
 

@@ -30,8 +30,7 @@ type Release struct {
 	LedgerVersion int
 }
 
-// The releases that the current build must stay compatible with. tools/exports
-// has a file of declarations for each.
+// The releases that the current build must stay compatible with.
 var (
 	V010 = Release{Version: "0.1.0", Commit: "d713114", LedgerVersion: 4}
 	V020 = Release{Version: "0.2.0", Commit: "d6449d9", LedgerVersion: 5}
@@ -40,7 +39,8 @@ var (
 	V050 = Release{Version: "0.5.0", Commit: "a93803c4", LedgerVersion: 8}
 	V060 = Release{Version: "0.6.0", Commit: "1f8e0155", LedgerVersion: 9}
 	V070 = Release{Version: "0.7.0", Commit: "e8378a08", LedgerVersion: 10}
-	All  = []Release{V010, V020, V030, V040, V050, V060, V070}
+	V080 = Release{Version: "0.8.0", Commit: "8627faba", LedgerVersion: 11}
+	All  = []Release{V010, V020, V030, V040, V050, V060, V070, V080}
 )
 
 // Latest returns the newest release.
