@@ -75,6 +75,7 @@ func TestHiddenPrizes(t *testing.T) {
 		loopback.Step(t, "demo", func(t *testing.T) {
 			c.testSecretsAfterTheRound(t, c.enter(t, c.operator, &edgereelv1.LaunchRequest{Currency: "EUR", Game: games[0].Manifest.ID, Mode: "demo"}), games[0])
 		})
+		loopback.Step(t, "a brand's auditor", func(t *testing.T) { c.testAuditorWaitsForTheRound(t, games[2].Manifest.ID) })
 		loopback.Step(t, "exposed releases", c.testExposedReleases)
 		loopback.Step(t, "honest games", func(t *testing.T) { c.testWithholdsNothing(t, "ember-vault", "comet-spins", honest.Manifest.ID) })
 	})
@@ -151,6 +152,46 @@ func (c launchCluster) testSecretsAfterTheRound(t *testing.T, p player, g prizeG
 	if again := returns(t, "", plays.Play, spin); !proto.Equal(again, first) {
 		t.Errorf("the retry returned %v, want %v", again, first)
 	}
+}
+
+func (c launchCluster) testAuditorWaitsForTheRound(t *testing.T, secretGame string) {
+	token, err := c.issuer(t, cluster1, 0).Personal("acme", "ida", []string{"auditor"}, 0, time.Hour)
+	must(t, err)
+	brand, p := edgereelv1connect.NewAuditServiceClient(c.client(0, token)), c.newPlayer(t, "audited", "eu-west", 100_000)
+	expect := func(auditor edgereelv1connect.AuditServiceClient, step *edgereelv1.PlayResponse, readable bool) {
+		t.Helper()
+		at := step.GetPosition()
+		retried(t, auditor.HashAt, &edgereelv1.HashAtRequest{Shard: at.GetShard(), ShardSeq: at.GetShardSeq()})
+		stream, err := auditor.ReadJournal(t.Context(), &edgereelv1.ReadJournalRequest{Shard: at.GetShard(), FromSeq: at.GetShardSeq(), ToSeq: at.GetShardSeq()})
+		must(t, err)
+		defer stream.Close()
+		page, err := stream.Receive()
+		must(t, err)
+		if e := page.GetEntries()[0]; len(e.GetLeaf()) == 0 || readable != (len(e.GetInput())+len(e.GetResult())+len(e.GetSalt()) > 0) {
+			t.Errorf("want readable = %t, got the record %v", readable, e)
+		}
+		returns(t, map[bool]string{false: "round_open"}[readable], auditor.ExportRound, &edgereelv1.ExportRoundRequest{Round: step.GetRound()})
+	}
+	play := c.plays(0, p).Play
+	req := &edgereelv1.PlayRequest{Wallet: p.wallet, Session: c.openSession(t, p, secretGame, "k"), Step: 1, Mode: "base", StakeMinor: prizeStakeMinor}
+	first := retried(t, play, req)
+	expect(brand, first, false)
+	expect(c.audit(0), first, true)
+	honest := &edgereelv1.PlayRequest{Wallet: p.wallet, Session: c.openSession(t, p, "comet-spins", "c"), Step: 1, Mode: "buy", StakeMinor: 10}
+	expect(brand, retried(t, play, honest), true)
+
+	step := first
+	for step.GetRoundOpen() {
+		next := &edgereelv1.PlayRequest{Wallet: p.wallet, Session: req.GetSession(), Step: step.GetStep() + 1, Action: prizeNext}
+		if step.GetNextActions() == 1<<prizePick {
+			next.Action = prizePick
+		}
+		step = returns(t, "", play, next)
+	}
+	expect(brand, step, true)
+	req.Step = step.GetStep() + 1
+	expect(brand, retried(t, play, req), false)
+	expect(brand, first, true)
 }
 
 func (c launchCluster) testWithholdsNothing(t *testing.T, games ...string) {

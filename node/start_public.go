@@ -28,7 +28,7 @@ func (n *Node) startPublic() error {
 	n.startTrees(pruner)
 	auditor := &audit.Service{
 		Node: n.cfg.Node, Modules: n.releases, Seeds: n.keys, Operator: gateway.AuditedOperator, Shards: n.auditedShards, Now: n.clock.NowOrZero,
-		WithholdSeeds: n.fence.IsSidelined, ShardOf: n.shardOf, Tree: n.tree, Keys: n.trust, Jackpots: n.pots.Accounts,
+		WithholdSeeds: n.fence.IsSidelined, HidesDraws: n.secrecy.Hides, ShardOf: n.shardOf, Tree: n.tree, Keys: n.trust, Jackpots: n.pots.Accounts,
 	}
 	n.cluster.Load = n.monitor.Load
 	studio, err := n.newStudioService()

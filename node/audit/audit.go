@@ -72,6 +72,9 @@ type Service struct {
 	// Operator returns the only operator that a call may audit, or "" if it may audit all.
 	// It may be nil.
 	Operator func(context.Context) string
+	// HidesDraws reports whether a module's draws are secret while a round is open. It is
+	// required with Operator.
+	HidesDraws func(module wallet.Hash) bool
 	// Shards, if set, replaces Replicas on a node whose shards can change. It returns the
 	// present replicas, and the cluster's other shards.
 	Shards func() (local []Replica, others []uint32)

@@ -27,7 +27,8 @@ func (s *Service) ExportRound(ctx context.Context, req *edgereelv1.ExportRoundRe
 	if err != nil {
 		return nil, err
 	}
-	head, round, err := findRound(ctx, r, s.scopeOf(ctx, r), ref)
+	in := s.scopeOf(ctx, r)
+	head, round, err := findRound(ctx, r, in, ref)
 	res := &edgereelv1.ExportRoundResponse{Shard: r.Shard, Epoch: head.Epoch, HeadSeq: head.Seq}
 	switch {
 	case needsScan(err) && !req.GetWithProof():
@@ -37,6 +38,9 @@ func (s *Service) ExportRound(ctx context.Context, req *edgereelv1.ExportRoundRe
 		return nil, searchError(ref, err)
 	case round == nil:
 		return res, nil
+	case in.withholds(round.steps[0].rec.Seq, round.steps[0].op):
+		return nil, api.RefuseWithHint("round_open", "Export it once it has closed. The wallet's statement shows its steps so far.",
+			"round %s is still open, and its records would reveal its hidden draws", ref)
 	}
 	seeds := revealer{service: s, state: r.State}
 	var seed []byte

@@ -11,15 +11,16 @@ import (
 
 // scope is the part of a replica that a caller may audit. The zero scope includes all of it.
 type scope struct {
-	operator string
-	state    State
+	operator   string
+	state      State
+	hidesDraws func(module wallet.Hash) bool
 }
 
 func (s *Service) scopeOf(ctx context.Context, r Replica) scope {
 	if s.Operator == nil {
 		return scope{}
 	}
-	return scope{s.Operator(ctx), r.State}
+	return scope{s.Operator(ctx), r.State, s.HidesDraws}
 }
 
 func (s scope) limited() bool { return s.operator != "" }
@@ -45,10 +46,10 @@ func (s scope) entry(rec *storage.Record) *edgereelv1.JournalEntry {
 	return e
 }
 
-// hasRecord reports whether a record is known to concern no other operator.
+// hasRecord reports whether a record is known to concern no other operator, and is no secret.
 func (s scope) hasRecord(rec *storage.Record) bool {
 	op, err := wallet.DecodeOp(rec.Input)
-	if err != nil {
+	if err != nil || s.withholds(rec.Seq, op) {
 		return false
 	}
 	foreign := func(l wallet.StakeLimit) bool { return l.Operator != "" && l.Operator != s.operator }
