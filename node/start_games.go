@@ -155,8 +155,9 @@ func (n *Node) startGames() error {
 		return fmt.Errorf("load the built-in games: %w", err)
 	}
 	n.onClose("releases", n.releases.Close)
-	writeChecksums() // keeps the built-in games cached if the node crashes
-	suspend := n.cfg.ReleaseChecks.SuspendOverpaying && n.cfg.HasRole(config.RoleVoter)
+	writeChecksums()                           // keeps the built-in games cached if the node crashes
+	repeatsRound := n.opts.PreviewDraws != nil // which may be the largest win
+	suspend := n.cfg.HasRole(config.RoleVoter) && !repeatsRound
 	n.alarms = &alarms.Service{Registry: n.registry, Blobs: n.blobs, Suspend: suspend, Metrics: n.tel.Metrics, Log: n.log}
 	n.secrecy = &review.Secrecy{Registry: n.registry.State, Modules: n.releases, Blobs: n.blobs}
 	n.games = catalog.Games{

@@ -15,9 +15,8 @@ type ReleaseChecks struct {
 	// 32. Under a container's CPU limit it is half of that limit, which the check shares
 	// with the node.
 	Workers int `koanf:"workers" yaml:"workers,omitempty"`
-	// SuspendOverpaying suspends new rounds of a mode once there is strong evidence that it
-	// returns more than it declares. By default, the mode only gets an alarm. Set it on
-	// every voter.
+	// SuspendOverpaying has no effect, because a mode that overpays is always suspended. It
+	// is accepted so that stored files load.
 	SuspendOverpaying bool `koanf:"suspend_overpaying" yaml:"suspend_overpaying,omitempty"`
 }
 

@@ -2,22 +2,13 @@ package e2e
 
 import (
 	"errors"
-	"syscall"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
-	"github.com/edgereel/edgereel/internal/testkit/released"
 )
 
 // exploitGame releases a game with a back door, which one player uses until the mode is suspended.
 func (d *day) exploitGame() {
-	if d.foundedBefore(released.V040) { // the founding release did not know the setting
-		d.addedSettings = append(d.addedSettings, daySuspendSetting)
-		for _, node := range d.voters {
-			d.configure(node, daySuspendSetting)
-			d.restartNode(node, syscall.SIGTERM)
-		}
-	}
 	studio := d.loginStudio()
 	d.releaseBackDoor("--cluster", studio, "--studio", "edgereel", "--key", "studio.key")
 	d.atBackDoor(d.exploiters[:1], func(s *backDoorSession) error { return s.exploit(d.ctx, "base") })

@@ -35,9 +35,6 @@ func foundDayCluster(t *testing.T, script dayScript) *day {
 	if d.foundedOnV020() {
 		d.shards, approvals = 3, ""
 	}
-	if !d.foundedBefore(released.V040) {
-		d.addedSettings = []string{daySuspendSetting}
-	}
 	d.writePlan("prod", approvals)
 	d.ok(d.runAny("cluster", "init", "--plan", "plan.yaml", "--out", "prod"))
 	d.configureVoters()

@@ -10,8 +10,6 @@ const (
 	// dayCheckSetting lets a game be checked in seconds. It is the only setting of a short
 	// day that the guides do not use.
 	dayCheckSetting = `limits: {rtp_margin: "0.1"}`
-	// daySuspendSetting comes from the installation guide.
-	daySuspendSetting = `checks: {suspend_overpaying: true}`
 	// dayAgeingSettings compress months into minutes for the act "archive": nodes snapshot
 	// early, archive a segment 3.6 seconds after it is sealed, and let brands call quickly.
 	dayAgeingSettings = `

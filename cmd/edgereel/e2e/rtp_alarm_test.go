@@ -148,19 +148,15 @@ func TestRTPAlarm(t *testing.T) {
 	bystander, err := openBackDoor(ctx, seats[1].player)
 	must(err)
 
-	// By default, play continues.
-	for range 60 {
-		must(exploiter.round(ctx, "base", backDoorStakeMinor))
-	}
-	c.awaitAlarms(rtpAlarm{"base", "overpays", false})
-	c.expectOutput(10, "mode base overpays, and still takes new rounds", "doctor")
 	_, err = bystander.step(ctx, "base", backDoorStakeMinor)
 	must(err)
-
-	c.crashWithSuspension()
+	must(exploiter.exploit(ctx, "base"))
 	c.awaitAlarms(rtpAlarm{"base", "overpays", true})
 	c.expectOutput(0, "mode base is suspended", "studio", "release", backDoorRelease)
-	c.crashWithSuspension()
+	poll.Until(t, "doctor to report the suspension", time.Minute, func() bool {
+		return strings.Contains(c.run("doctor").stdout, "mode base overpays, and is suspended")
+	})
+	c.crashAll()
 	// Reconnect first. After an attempt without a response, Play would retry the refusal.
 	_, err = exploiter.player.OpenSession(ctx, "harbor-lines", "reconnect", "seed")
 	must(err)
@@ -176,7 +172,7 @@ func TestRTPAlarm(t *testing.T) {
 	c.studio(clearance...)
 	c.refusedStudio("has no alarm", clearance...)
 	// The new leaders read the old rounds again, and have done so once they suspend the other mode.
-	c.crashWithSuspension()
+	c.crashAll()
 	must(exploiter.exploit(ctx, "side"))
 	c.awaitAlarms(rtpAlarm{"side", "overpays", true})
 	must(exploiter.round(ctx, "base", 10))
@@ -184,8 +180,8 @@ func TestRTPAlarm(t *testing.T) {
 	c.awaitAlarms(rtpAlarm{"base", "overpays", true}, rtpAlarm{"side", "overpays", true})
 }
 
-// crashWithSuspension kills all nodes, and starts them with checks.suspend_overpaying.
-func (c *cluster) crashWithSuspension() {
+// crashAll kills all nodes, and starts them with a stored setting that must no longer turn suspensions off.
+func (c *cluster) crashAll() {
 	c.t.Helper()
 	for _, n := range c.file.Nodes {
 		pid := c.pidOf(n.Node)
@@ -193,7 +189,7 @@ func (c *cluster) crashWithSuspension() {
 		poll.Until(c.t, n.Node+" does not stop", time.Minute, func() bool { return gone(pid) })
 	}
 	for _, n := range c.file.Nodes {
-		c.startNode(n.Node, "EDGEREEL_CHECKS_SUSPEND_OVERPAYING=true")
+		c.startNode(n.Node, "EDGEREEL_CHECKS_SUSPEND_OVERPAYING=false")
 	}
 	for _, n := range c.file.Nodes {
 		c.awaitCaughtUp(n.Node)
@@ -224,7 +220,7 @@ func (c *cluster) expectOutput(code int, want string, args ...string) {
 func TestLong_PagesAlarm(t *testing.T) {
 	tier.Long(t)
 	run := pageTests(t)
-	c := startClusterWith(t, t.TempDir(), []string{"EDGEREEL_CHECKS_SUSPEND_OVERPAYING=true"})
+	c := startCluster(t, t.TempDir())
 	c.releaseBackDoor("--person", "ann", "--cluster", c.file.Path)
 	c.push()
 	s, err := openBackDoor(t.Context(), c.newSeats(1)[0].player)

@@ -110,7 +110,6 @@ func openPreview(ctx context.Context, path string, game games.Game, repeat *roun
 	opts := node.Options{Config: cfg, Telemetry: tel, Sockets: sockets, Games: []games.Game{game}}
 	if repeat != nil {
 		opts.PreviewDraws = previewdraws.New(*repeat)
-		opts.Config.ReleaseChecks.SuspendOverpaying = false // the round may be the largest win
 	}
 	return node.New(ctx, opts)
 }

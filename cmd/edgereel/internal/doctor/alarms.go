@@ -20,7 +20,7 @@ func (c *cluster) rtpAlarms() {
 		case suspended[key] != nil:
 			says = "overpays, and is suspended: it takes no new rounds"
 		case labelOf(alarm, "kind") == "overpays":
-			says = "overpays, and still takes new rounds because checks.suspend_overpaying is off"
+			says = "overpays, and is not suspended yet"
 		}
 		c.fail("RTP of "+release, fmt.Sprintf("mode %s %s", labelOf(alarm, "mode"), says),
 			"read the evidence with `edgereel studio show "+release+"`, then follow docs/operate/monitoring.md#respond-to-an-rtp-alarm")

@@ -41,14 +41,14 @@ type Metrics interface {
 type Service struct {
 	Registry Registry
 	Blobs    *blobs.Store
-	// Suspend is the setting checks.suspend_overpaying.
+	// Suspend is false on an edge, which decides no rounds, and in a preview that repeats one round.
 	Suspend bool
 	Metrics Metrics
 	Log     *slog.Logger
 
 	registryCurrent atomic.Bool
 	limits          sync.Map // by the digest of the report
-	logged          sync.Map // the set of registry.RaiseAlarm that this node has reported
+	found           sync.Map // the reason for each registry.RaiseAlarm that this node has reported
 }
 
 var errStarting = errors.New("the node has not read the suspended modes yet")
@@ -59,11 +59,21 @@ func (s *Service) Suspended(game string, module wallet.Hash, mode string) (bool,
 	if s.Suspend && !s.registryCurrent.Load() {
 		return false, errStarting
 	}
-	return s.Registry.State().Suspended(game, registry.Digest(module), mode), nil
+	state := s.Registry.State()
+	// A node that is cut off from the registry acts on its own evidence.
+	for key := range s.found.Range {
+		if op := key.(registry.RaiseAlarm); op.Suspend && op.Game == game && op.Mode == mode {
+			if r := state.Release(game, op.Version); r != nil && r.Module == registry.Digest(module) && op.Escalates(r.Alarm(mode)) {
+				return true, nil
+			}
+		}
+	}
+	return state.Suspended(game, registry.Digest(module), mode), nil
 }
 
-// Run publishes the registry's alarms as metrics until ctx is done. It also suspends modes whose
-// alarm was raised without that setting. caughtUp reports whether the local registry is current.
+// Run publishes the registry's alarms as metrics until ctx is done. It also records this node's findings
+// once the registry can be reached, and suspends modes that have only an alarm. caughtUp reports
+// whether the local registry is current.
 func (s *Service) Run(ctx context.Context, caughtUp func(context.Context) bool) {
 	s.awaitRegistry(ctx, caughtUp)
 	for {
@@ -77,6 +87,9 @@ func (s *Service) Run(ctx context.Context, caughtUp func(context.Context) bool) 
 			}
 		}
 		s.Metrics.RTPAlarms(raised)
+		for op, reason := range s.found.Range {
+			s.raise(ctx, op.(registry.RaiseAlarm), reason.(string))
+		}
 		if !wait.For(ctx, followEvery) {
 			return
 		}
@@ -127,7 +140,7 @@ func (s *Service) raise(ctx context.Context, op registry.RaiseAlarm, reason stri
 		return
 	}
 	// The log and the counter work even if the registry cannot record the alarm.
-	if _, logged := s.logged.LoadOrStore(op, true); !logged {
+	if _, logged := s.found.LoadOrStore(op, reason); !logged {
 		s.Metrics.LiveAlarm(op.Game)
 		s.Log.Error("the results of a live version do not match its report", "game", op.Game, "version", op.Version, "mode", op.Mode, "kind", op.Kind, "reason", reason)
 	}
