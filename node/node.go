@@ -102,7 +102,7 @@ type Node struct {
 	certificates    *identity.Certificates
 	files           *identity.FileWatcher
 	roster          *members.Roster
-	hold            members.Hold
+	hold            *members.Hold
 	cluster         *members.Service
 	history         *history.Service
 	tallies         *catalog.Tallies
@@ -231,7 +231,7 @@ func New(ctx context.Context, opts Options) (*Node, error) {
 	n.tel.Metrics.UseClock(n.now)
 	n.restart = sync.OnceFunc(func() { close(n.restarting) })
 	n.disk = &repair.Disk{Dir: n.cfg.Data, FreeBytes: opts.FreeBytes, Log: n.log}
-	n.hold = members.Hold{DataDir: n.cfg.Data, Groups: &n.groups}
+	n.hold = &members.Hold{DataDir: n.cfg.Data, Groups: &n.groups, ApprovalsUnchosen: func() bool { return n.approvals().Unchosen() }}
 	n.ctx, n.cancel = context.WithCancelCause(context.WithoutCancel(ctx))
 	for _, start := range []func() error{
 		n.startSecrets, n.startStore, n.startTransport, n.startAdmission, n.startPlacement, n.startMembership, n.startReplicaManager,

@@ -69,9 +69,10 @@ type Config struct {
 	// when the cluster is created and must be the same on every node.
 	SlotsPerShard int `koanf:"slots_per_shard" yaml:"slots_per_shard,omitempty"`
 
-	// Approvals is `by-name` (the default) or `by-token`. With `by-token`, dual approval
-	// needs the tokens of two different people. A voter that starts with `by-token` switches
-	// the whole cluster permanently, and `by-name` does not switch it back.
+	// Approvals is `by-token`, which `cluster init` writes by default, or `by-name`. With
+	// `by-token`, dual approval needs the tokens of two different people. A voter that starts
+	// with it switches the whole cluster permanently, and `by-name` does not switch it back.
+	// A cluster that has neither accepts names, and must choose when it activates an upgrade.
 	Approvals string `koanf:"approvals" yaml:"approvals,omitempty"`
 }
 

@@ -62,7 +62,7 @@ func TestLong_UpgradeContinuesTheBackup(t *testing.T) {
 		h.ok(readEarlier("verify"))
 	}
 	restart(current, founders...)
-	h.ok(h.run("cluster", "activate"))
+	h.ok(h.run("cluster", "activate", "--approvals", "by-name"))
 	play()
 	play()
 	for _, node := range founders {

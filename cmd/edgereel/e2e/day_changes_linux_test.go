@@ -109,7 +109,11 @@ func (d *day) rollingUpgrade() {
 		d.checkPoliciesNeedActivation()
 	}
 	d.expectAudit("sre: Hold")
-	d.ok(d.run("cluster", "activate"))
+	if d.foundedOnV020() { // the staff get their tokens later
+		d.ok(d.run("cluster", "activate", "--approvals", "by-name"))
+	} else {
+		d.ok(d.run("cluster", "activate"))
+	}
 	d.expectVersion(programRelease)
 }
 

@@ -44,11 +44,11 @@ func useProgramsAfterUpgrade(t *testing.T, r released.Release) {
 
 	h.bin = program(t)
 	if r.Before(released.V060) {
-		h.refused(h.run("cluster", "activate", "--draw-algorithm", "2"), "nothing was changed")
+		h.refused(h.run("cluster", "activate", "--approvals", "by-name", "--draw-algorithm", "2"), "nothing was changed")
 	}
 	h.refused(h.run("cluster", "upgrade", "--to", programRelease, "--dry-run", "--check", `test "$NODE" != us-east-1`), "failed for us-east-1")
 	h.upgrade(programRelease, h.bin, "100ms", false)
-	h.ok(h.run("cluster", "activate"))
+	h.ok(h.run("cluster", "activate", "--approvals", "by-name"))
 	h.expectOutput("restarted nothing", "cluster", "upgrade", "--to", programRelease, "--restart", "false")
 	h.refused(h.run("cluster", "upgrade", "--to", r.Version, "--dry-run"), "is activated")
 	h.ok(h.run("cluster", "rebalance", "--home", "3=eu-west", "--add-shards", "ap-south=1", "--pause", "1ms", "--yes"))

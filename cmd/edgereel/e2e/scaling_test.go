@@ -34,7 +34,7 @@ func TestLong_ScalingCommands(t *testing.T) {
 	}
 	h.upgrade(programRelease, h.bin, "1s", false)
 	h.refused(h.run("cluster", "rebalance", "--within", "3s"), "ledger version 6")
-	h.ok(h.run("cluster", "activate"))
+	h.ok(h.run("cluster", "activate", "--approvals", "by-name"))
 	for _, node := range []string{"eu-2", "us-2", "ap-2", "sa-1"} {
 		h.join(node, "voter", "--empty")
 	}

@@ -74,12 +74,12 @@ func TestLong_UpgradeRestrictsEdges(t *testing.T) {
 	if out := h.ok(h.runAt("eu-1", "cluster", "trust")); strings.Count(out, "once edges are restricted") != 1 {
 		t.Errorf("cluster trust does not name exactly the old edge:\n%s", out)
 	}
-	h.refused(h.run("cluster", "activate"), "us-e1 runs")
+	h.refused(h.run("cluster", "activate", "--approvals", "by-name"), "us-e1 runs")
 	h.must(openWalletAt("us-e1"))
 
 	h.end("us-e1")
 	startAs("us-e1", current)
-	h.ok(h.run("cluster", "activate"))
+	h.ok(h.run("cluster", "activate", "--approvals", "by-name"))
 	h.awaitLog("us-e1", "edges restricted")
 	h.ok(h.run("cluster", "login"))
 	for _, n := range h.readFile().Nodes {

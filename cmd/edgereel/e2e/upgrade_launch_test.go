@@ -65,7 +65,7 @@ func TestLong_UpgradeEnablesLaunches(t *testing.T) {
 	}
 
 	restart(edge, current)
-	h.ok(h.run("cluster", "activate"))
+	h.ok(h.run("cluster", "activate", "--approvals", "by-name"))
 	set, err := operator.SetBrand(ctx, &edgereelv1.SetBrandRequest{Reason: "test", Catalogue: &edgereelv1.Catalogue{
 		Games: []*edgereelv1.CatalogueGame{{Game: game}}, Bets: []*edgereelv1.Bets{{Currency: "EUR", LevelsMinor: []int64{20}}},
 	}})

@@ -76,10 +76,21 @@ func rollThrough(t *testing.T, from released.Release, pause string, window time.
 	if from.Before(released.V030) {
 		h.refused(c.run("cluster", "token", "ann", "--operator", "demo", "--role", "auditor", "--within", "1s"), "not_activated")
 	}
+	if from.LedgerVersion == 11 {
+		// Nodes that were restarted by hand have no such file, and must still wait for the approvals' choice.
+		for _, n := range c.file.Nodes {
+			h.must(os.Remove(filepath.Join(c.dir, "nodes", n.Node, "data", "upgrade.held")))
+		}
+		figures("unchosen", func() {
+			h.ok(c.run("operator", "set", "demo", "--second-approver", "true", "--reason", "payout policy"))
+			h.refused(c.run("cluster", "activate"), "the servers and staff of demo")
+		})
+	}
 	if r := c.run("doctor"); !strings.Contains(r.stdout, "edgereel cluster activate") {
 		t.Errorf("the doctor does not name the hold:\n%s", r.stdout)
 	}
-	figures("activate", func() { h.ok(c.run("cluster", "activate")) })
+	figures("activate", func() { h.ok(c.run("cluster", "activate", "--approvals", "by-token")) })
+	h.refused(c.run("cluster", "activate", "--approvals", "by-name"), "cannot be undone")
 	if advice := c.run("doctor").stdout; strings.Contains(advice, "--draw-algorithm 2") != from.Before(released.V050) {
 		t.Errorf("only a cluster from before v0.5.0 keeps draw algorithm 1, but doctor reports:\n%s", advice)
 	}

@@ -58,7 +58,7 @@ func TestLong_UpgradeNewTokens(t *testing.T) {
 	if _, response := s.call(question{call: "UpgradeService/Hold", body: `{"held":true}`}); !strings.Contains(strings.ReplaceAll(response, " ", ""), `"pending":[1,2,3`) {
 		t.Errorf("not every shard waits for the activation: %s", response)
 	}
-	h.ok(c.run("cluster", "activate"))
+	h.ok(c.run("cluster", "activate", "--approvals", "by-name"))
 	expect("TrustService/GetTrust", "trustSeq")(wide, nil)
 	if r := c.run("doctor"); !strings.Contains(r.stdout, "reads every brand") {
 		t.Errorf("doctor does not report the token:\n%s", r.stdout)

@@ -55,6 +55,19 @@ func TestReadPlan_Shards(t *testing.T) {
 	}
 }
 
+func TestReadPlan_Approvals(t *testing.T) {
+	for line, want := range map[string]string{"": "by-token", "approvals: by-name": "by-name"} {
+		if plan, err := readPlanOf(t, 3, line); err != nil || plan.config(plan.Nodes[2]).Approvals != want {
+			t.Errorf("%q: want %s, got %+v, %v", line, want, plan.Nodes, err)
+		}
+	}
+	// A restore must not switch its cluster.
+	plan, _, err := ParseStoredPlan([]byte(planWithAreas("ea eb ec ua ub uc")), "next")
+	if err != nil || plan.config(plan.Nodes[0]).Approvals != "" {
+		t.Errorf("a stored plan without approvals has %+v, %v", plan.Nodes, err)
+	}
+}
+
 // A dev cluster derives its slots from its number of shards on every start.
 func TestSlotsPerShard_IsUnchangedForExistingClusters(t *testing.T) {
 	if got := SlotsPerShard(12); got != 10 {

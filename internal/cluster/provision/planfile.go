@@ -46,11 +46,18 @@ type planNode struct {
 }
 
 // ReadPlan reads the plan for a multi-host cluster. If the plan is invalid, it returns
-// a *config.Error.
-func ReadPlan(path string) (Plan, error) { return readPlan(path, false) }
+// a *config.Error. Approvals are by token unless the plan says otherwise.
+func ReadPlan(path string) (Plan, error) {
+	plan, err := readPlan(path, false)
+	for i, n := range plan.Nodes {
+		plan.Nodes[i].Config.Approvals = cmp.Or(n.Config.Approvals, config.ApprovalsByToken)
+	}
+	return plan, err
+}
 
 // ReadRestorePlan is like ReadPlan, but accepts any number of voters in three or more regions,
-// because the lost cluster may have grown beyond what three hosts can hold.
+// because the lost cluster may have grown beyond what three hosts can hold. It sets no approvals,
+// which come from the backup.
 func ReadRestorePlan(path string) (Plan, error) { return readPlan(path, true) }
 
 func readPlan(path string, grown bool) (Plan, error) {

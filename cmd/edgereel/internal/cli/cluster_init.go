@@ -60,8 +60,6 @@ or in DIR. They cannot be recovered without it: see edgereel node wrap --help.
 A plan looks like this:
 
   cluster: prod
-  approvals: by-token
-  checks: {suspend_overpaying: true}
   operators:
     - {id: acme, jurisdiction: TEST}
   nodes:
@@ -74,9 +72,8 @@ listens on that address, or on all interfaces if the address is a host name;
 "listen" overrides this. Metrics are served on loopback at the next higher port;
 "admin" overrides this.
 
-With "approvals: by-token", dual approval takes the tokens of two different people.
-Without it, any two names are enough. With "suspend_overpaying", a game mode that
-is found to overpay takes no new rounds.
+Dual approval takes the tokens of two different people. In a test cluster for one
+person, "approvals: by-name" accepts any two names instead.
 
 All nodes vote, unless "voters" lists a subset. Use three voters in three regions,
 or five as 2+2+1. A node may have a "zone"; two voters in one region must not share

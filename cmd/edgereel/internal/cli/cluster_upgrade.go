@@ -16,6 +16,7 @@ import (
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/roll"
 	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/internal/util/stamp"
+	"github.com/edgereel/edgereel/node/config"
 )
 
 // rollFlags are the flags shared by cluster upgrade and cluster activate.
@@ -162,6 +163,7 @@ func (c *clusterUpgrade) nothingRestarted(r *roll.Roll) string {
 type clusterActivate struct {
 	rollFlags
 	DryRun        bool    `help:"Only check that all nodes are healthy and run the same release, and show what --cap-rule would change."`
+	Approvals     *string `help:"Choose how approvers are identified: by-token or by-name. Required if the cluster has never chosen." enum:"by-token,by-name" placeholder:"MODE"`
 	DrawAlgorithm *uint32 `help:"Also switch new seeds to this draw algorithm, which must be 2." placeholder:"N"`
 	CapRule       *uint32 `help:"Also switch capped jackpot tiers to this rule, which must be 2 or 3." placeholder:"N"`
 }
@@ -171,6 +173,9 @@ func (*clusterActivate) Help() string {
 	return `Finalizes an upgrade: the shards and the release registry switch to the rules of the
 new release. You cannot roll back afterwards, and a node that runs the previous
 binary stops.
+
+A cluster that has never chosen its approvals needs --approvals. Without it, the command
+changes nothing, and lists the callers that by-token affects.
 
 A cluster that comes from v0.4.0 keeps draw algorithm 1, with which the house could
 choose an outcome through the round number. Pass --draw-algorithm 2, now or later, once
@@ -188,6 +193,7 @@ Exit codes: 0 active, 1 rejected or timed out (run it again), 2 usage.
 Examples:
   edgereel cluster activate --cap-rule 3 --dry-run
   edgereel cluster activate
+  edgereel cluster activate --approvals by-token
   edgereel cluster activate --draw-algorithm 2 --cap-rule 3`
 }
 
@@ -207,6 +213,9 @@ func (c *clusterActivate) Run(ctx context.Context, std *streams) error {
 		return err
 	}
 	defer cluster.Close()
+	if err := c.checkApprovals(ctx, std, cluster); err != nil {
+		return err
+	}
 	if c.DrawAlgorithm != nil || c.CapRule != nil {
 		if err := r.CanSwitch(ctx, capRule); err != nil {
 			return err
@@ -231,6 +240,9 @@ func (c *clusterActivate) Run(ctx context.Context, std *streams) error {
 		activate = r.Release
 	}
 	release, err := activate(ctx)
+	if err == nil && c.asks(config.ApprovalsByToken) && !c.DryRun {
+		err = requireTokens(ctx, cluster, "chosen at the activation of "+release)
+	}
 	if err == nil && c.DrawAlgorithm != nil && !c.DryRun {
 		err = r.SwitchDraws(ctx, *c.DrawAlgorithm)
 	}
@@ -244,6 +256,9 @@ func (c *clusterActivate) Run(ctx context.Context, std *streams) error {
 		return printJSON(std.out, upgradeReport{1, release, []string{}, r.Stopped(), lowered})
 	}
 	result := "The cluster follows the rules of %s.\n"
+	if c.asks(config.ApprovalsByToken) {
+		result += tokensRequired + "\n"
+	}
 	if c.DrawAlgorithm != nil {
 		result += "New seeds use draw algorithm 2.\n"
 	}

@@ -249,6 +249,7 @@ func (s site) plan(reach, public, admin string) provision.Node {
 	return provision.Node{Peer: config.Peer{Node: s.node, Region: s.region, Mesh: reach, Public: reach}, Config: config.Config{
 		Addresses: config.Addresses{Public: public, Admin: admin},
 		Operators: []config.Operator{{ID: operatorID, Jurisdiction: "demo"}},
+		Approvals: config.ApprovalsByName, // one person tries a sandbox
 		CORS:      config.CORS{AllowedOrigins: []string{"http://localhost:*", "http://127.0.0.1:*", "http://localhost", "https://localhost:*"}},
 		Limits:    config.Limits{RTPMargin: "0.1"}, // a wide margin lets the release checks finish in seconds
 		// A dev cluster enables fault injection whenever the build supports it.

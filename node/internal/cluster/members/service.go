@@ -39,7 +39,7 @@ type Service struct {
 	Roster   *Roster
 	Mesh     meshcall.Mesh
 	Releases *releases.Service
-	Hold     Hold
+	Hold     *Hold
 	History  *history.Service
 	Placer   Placer
 	// Build is the version of this binary.

@@ -13,7 +13,7 @@ import (
 // Status returns this node's view of the cluster.
 func (s *Service) Status(ctx context.Context, req *edgereelv1.StatusRequest) (*edgereelv1.StatusResponse, error) {
 	res := &edgereelv1.StatusResponse{Cluster: s.Config.Cluster, Node: s.Config.Node, Region: s.Config.Region, Version: s.Build, Held: s.Hold.held()}
-	res.Approvals = config.ApprovalsByName
+	res.Approvals, res.ApprovalsUnchosen = config.ApprovalsByName, s.Hold.ApprovalsUnchosen()
 	if s.Roster.Registry.State().RequiresTokens() {
 		res.Approvals = config.ApprovalsByToken
 	}

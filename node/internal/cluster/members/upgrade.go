@@ -29,22 +29,39 @@ const holdFile = "upgrade.held"
 type Hold struct {
 	DataDir string
 	Groups  *atomic.Pointer[[]*consensus.Group]
+	// ApprovalsUnchosen reports whether the cluster accepts approvers' names only by default. It is
+	// not called before Groups is set.
+	ApprovalsUnchosen func() bool
+
+	released atomic.Bool
 }
 
-// held reports whether holdFile exists, which blocks the activation of a newer ledger
-// version. If a disk error prevents the check, it returns true to be safe, because an
-// activation cannot be undone.
-func (h Hold) held() bool {
+// lastVersionWithoutChoice is the last ledger version that a cluster activates without a choice of its approvals.
+const lastVersionWithoutChoice = 11
+
+// held reports whether this node blocks the activation of a newer ledger version. If a disk
+// error prevents the check, it returns true to be safe, because an activation cannot be undone.
+func (h *Hold) held() bool {
 	_, err := os.Stat(filepath.Join(h.DataDir, holdFile))
-	return !errors.Is(err, fs.ErrNotExist)
+	return !errors.Is(err, fs.ErrNotExist) || h.awaitsChoice()
+}
+
+// awaitsChoice leaves the activation to `cluster activate`, which asks for the approvals, even if
+// the nodes were restarted without `cluster upgrade`.
+func (h *Hold) awaitsChoice() bool {
+	return h.Groups.Load() != nil && !h.released.Load() && h.ApprovalsUnchosen() && h.presentVersion() == lastVersionWithoutChoice
 }
 
 // MaxVersion returns the highest ledger version that this node allows its groups to
 // activate.
-func (h Hold) MaxVersion() uint8 {
+func (h *Hold) MaxVersion() uint8 {
 	if !h.held() {
 		return wallet.Version
 	}
+	return h.presentVersion()
+}
+
+func (h *Hold) presentVersion() uint8 {
 	present := uint8(1)
 	if groups := h.Groups.Load(); groups != nil {
 		for _, g := range *groups {
@@ -56,15 +73,15 @@ func (h Hold) MaxVersion() uint8 {
 
 // MaxRules returns the newest rules of the registry that this node allows, or 0 to allow only
 // those that came with MaxVersion.
-func (h Hold) MaxRules() uint32 {
+func (h *Hold) MaxRules() uint32 {
 	if h.held() {
 		return 0
 	}
 	return registry.SupportedRules()
 }
 
-func (h Hold) set(held bool) error {
-	if held {
+func (h *Hold) set(held bool) error {
+	if h.released.Store(!held); held {
 		return storage.WriteFileAtomic(filepath.Join(h.DataDir, holdFile), nil, 0o600)
 	}
 	return errors.Join(os.RemoveAll(filepath.Join(h.DataDir, holdFile)), storage.SyncDir(h.DataDir))
@@ -72,7 +89,7 @@ func (h Hold) set(held bool) error {
 
 // UpgradeService implements the API behind `cluster upgrade` and `cluster activate`.
 type UpgradeService struct {
-	Versions Hold
+	Versions *Hold
 	Roster   *Roster
 	// RestrictEdges completes the activation of ledger version 6, and reports whether it
 	// is complete.

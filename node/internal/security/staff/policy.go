@@ -37,6 +37,9 @@ func (p Policy) ByToken() bool {
 	return p.Config.Approvals == config.ApprovalsByToken || p.Registry.State().RequiresTokens()
 }
 
+// Unchosen reports whether the cluster accepts names although nobody has asked for that.
+func (p Policy) Unchosen() bool { return p.Config.Approvals == "" && !p.ByToken() }
+
 // Run records the switch in the registry if this node's configuration asks for it, as soon as
 // the registry supports it. Each shard's leader copies it to its shard.
 func (p Policy) Run(ctx context.Context) {
