@@ -1,6 +1,7 @@
 package config
 
 import (
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
@@ -32,7 +33,7 @@ func Join(path string, shards []uint32, registry bool) (Config, error) {
 	if err != nil {
 		return Config{}, err
 	}
-	temporary := path + ".new"
+	temporary := path + ".new-" + rand.Text() // the user may have a file named node.yaml.new
 	if err := storage.WriteFileAtomic(temporary, marked, 0o600); err != nil {
 		return Config{}, fmt.Errorf("write configuration: %w", err)
 	}

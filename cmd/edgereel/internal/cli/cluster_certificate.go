@@ -135,9 +135,10 @@ func (c *clusterCertificate) authority(ctx context.Context, cluster string, now 
 		return nil, "", fmt.Errorf("%s is the CA of cluster %s, but %s is for cluster %s: correct one of them, or add --new-authority if the cluster was recovered under this id",
 			c.Authority, authority.Cluster(), c.Config, cluster)
 	}
-	fresh := c.Authority + ".new"
 	kept = c.Authority + ".of-" + authority.Cluster()
-	if err = os.RemoveAll(fresh); err == nil { // left over from an earlier attempt
+	fresh, err := os.MkdirTemp(filepath.Dir(c.Authority), filepath.Base(c.Authority)+".new-")
+	if err == nil {
+		defer func() { _ = os.RemoveAll(fresh) }() // it is gone after a success
 		authority, err = provision.OpenAuthority(fresh, cluster, now, filepath.Join(c.Authority, transport.CAKeyFile))
 	}
 	if err == nil {

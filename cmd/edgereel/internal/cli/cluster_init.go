@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"net/netip"
 	"os"
 	"path/filepath"
@@ -112,7 +113,10 @@ func (c *clusterInit) Run(ctx context.Context, std *streams) error {
 	if err != nil {
 		return err
 	}
-	if entries, err := os.ReadDir(c.Out); err == nil && len(entries) > 0 {
+	// A failure removes the cluster's directories, so none of them may exist yet.
+	if entries, err := os.ReadDir(c.Out); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("check that --out is empty: %w", err)
+	} else if len(entries) > 0 {
 		return fmt.Errorf("%s is not empty (it contains %s): choose a new directory, because a cluster is initialized only once", c.Out, entries[0].Name())
 	}
 	if !c.Offline {

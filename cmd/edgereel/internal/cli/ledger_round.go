@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
@@ -76,7 +77,7 @@ func (l *ledgerRound) saveModule(ctx context.Context, cfg verify.Config, ref str
 	if err != nil {
 		return nil, err
 	}
-	partial := l.SaveModule + ".partial"
+	partial := l.SaveModule + ".partial-" + rand.Text()
 	if wasm := studio.BuiltInModule(r.ModuleDigest); wasm != nil {
 		err = os.WriteFile(partial, wasm, 0o600)
 	} else {

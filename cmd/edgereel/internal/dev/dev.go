@@ -12,7 +12,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/cluster/provision"
 	"github.com/edgereel/edgereel/internal/util/filelock"
 	"github.com/edgereel/edgereel/node/config"
 )
@@ -24,7 +23,7 @@ const defaultReadyTimeout = 3 * time.Minute
 type Options struct {
 	Data      string `help:"Store the cluster in DIR and reuse it on later runs. By default, a temporary directory is used and removed on exit." placeholder:"DIR" type:"path"`
 	Shards    int    `help:"Number of shards in a new cluster (default 3)." placeholder:"N"`
-	Fresh     bool   `help:"Delete the cluster in the --data directory and create a new one. All balances are lost."`
+	Fresh     bool   `help:"Delete the dev cluster in the --data directory and create a new one. All balances are lost."`
 	BasePort  int    `help:"First of six consecutive ports. By default, free ports are chosen and saved in the --data directory." placeholder:"N"`
 	WebPort   int    `help:"Port of the play page and the console. By default, a free port is chosen." placeholder:"N"`
 	Restart   bool   `help:"Restart a node automatically if it exits, instead of printing the command to restart it."`
@@ -101,6 +100,10 @@ func runIn(ctx context.Context, dir string, o Options, rtt []roundTrip) (keep bo
 	if err != nil {
 		return false, err
 	}
+	// The state marks the directory as a sandbox's, so it must be the first file in it.
+	if err := (&layout{dir: dir}).loadState(o.BasePort, o.Shards); err != nil {
+		return false, err
+	}
 	casino, err := startSandbox(ctx, dir, o.Seamless)
 	if err != nil {
 		return false, err
@@ -165,6 +168,9 @@ func openFolder(o Options, now time.Time) (*folder, error) {
 	if err != nil {
 		return nil, fmt.Errorf("create data directory: %w", err)
 	}
+	if err := refuseForeign(dir); err != nil {
+		return nil, err
+	}
 	f.dir = dir
 	if f.lock, err = takeLock(dir); err != nil {
 		return nil, err
@@ -186,18 +192,6 @@ func takeLock(dir string) (*os.File, error) {
 		return nil, errors.Join(fmt.Errorf("%s is in use by another dev cluster; stop it or choose another --data", dir), file.Close())
 	}
 	return file, nil
-}
-
-// empty removes the files that the dev command created in the directory. It leaves
-// other files alone.
-func empty(dir string) error {
-	err := errors.Join(os.RemoveAll(filepath.Join(dir, stateFile)), os.RemoveAll(filepath.Join(dir, "cluster.json")),
-		os.RemoveAll(filepath.Join(dir, "operator.json")), os.RemoveAll(filepath.Join(dir, backupDir)),
-		os.RemoveAll(filepath.Join(dir, analyticsDir)), os.RemoveAll(filepath.Join(dir, sandboxDir)), provision.Folder(dir).Remove())
-	if err != nil {
-		return fmt.Errorf("empty data directory: %w", err)
-	}
-	return nil
 }
 
 // makeTemporary creates a directory that is removed on exit. It also removes

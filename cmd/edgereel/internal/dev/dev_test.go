@@ -379,7 +379,7 @@ func TestPrepare_KeepsWhatIsThere(t *testing.T) {
 	if err := os.Remove(filepath.Join(dir, stateFile)); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := prepare(dir, 0, 0, now, network{}, nil); err == nil || !strings.Contains(err.Error(), "has nodes but no") {
+	if _, err := openFolder(Options{Data: dir}, now); err == nil || !strings.Contains(err.Error(), "has nodes but no") {
 		t.Errorf("a foreign folder: %v", err)
 	}
 }

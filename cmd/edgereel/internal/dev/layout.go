@@ -3,7 +3,6 @@ package dev
 import (
 	"crypto/ed25519"
 	"crypto/rand"
-	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -17,6 +16,7 @@ import (
 	"github.com/edgereel/edgereel/api/dsse"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/nodecmd"
 	"github.com/edgereel/edgereel/internal/cluster/provision"
+	"github.com/edgereel/edgereel/internal/util/devname"
 	"github.com/edgereel/edgereel/internal/util/durable"
 	"github.com/edgereel/edgereel/internal/web/pages"
 	"github.com/edgereel/edgereel/node/config"
@@ -175,14 +175,8 @@ func (l *layout) loadState(basePort, shards int) error {
 	return nil
 }
 
-func (l *layout) newState(path string, basePort, shards int) error {
-	entries, err := os.ReadDir(filepath.Join(l.dir, "nodes"))
-	if err == nil && len(entries) > 0 {
-		return fmt.Errorf("%s has nodes but no %s; use an empty directory or that of an earlier dev cluster", l.dir, stateFile)
-	}
-	var id [4]byte
-	_, _ = rand.Read(id[:]) // it never fails
-	l.state = state{Version: 1, Cluster: "dev-" + hex.EncodeToString(id[:]), Shards: shards}
+func (l *layout) newState(path string, basePort, shards int) (err error) {
+	l.state = state{Version: 1, Cluster: devname.New(), Shards: shards}
 	if basePort == 0 {
 		if basePort, err = provision.FreePorts(2 * len(sites)); err != nil {
 			return fmt.Errorf("%w; choose some with --base-port", err)
