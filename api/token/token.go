@@ -317,6 +317,16 @@ func Peek(text string) (Claims, error) {
 	return claims, nil
 }
 
+// PeekAudience returns the cluster that a token names, or "". Like [Peek], it verifies nothing.
+func PeekAudience(text string) string {
+	var public jwt.Claims
+	parsed, err := jwt.ParseSigned(text, []jose.SignatureAlgorithm{jose.EdDSA})
+	if err != nil || parsed.UnsafeClaimsWithoutVerification(&public) != nil || len(public.Audience) == 0 {
+		return ""
+	}
+	return public.Audience[0]
+}
+
 // Bearer extracts the token from an Authorization header. It returns ErrMissing if the
 // header is empty and ErrMalformed if it uses another scheme.
 func Bearer(authorization string) (string, error) {

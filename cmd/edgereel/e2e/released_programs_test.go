@@ -96,7 +96,7 @@ func TestLong_ReleasedCommandsAfterAdoption(t *testing.T) {
 		t.Helper()
 		h.bin = bin
 		res := h.run(append([]string{"operator", "create", "--jurisdiction", "demo", "--reason", "contract"}, args...)...)
-		if h.ok(res); !strings.Contains(res.stderr, warning) || warning == "" && res.stderr != "" {
+		if h.ok(res); !strings.Contains(res.stderr, warning) || warning == "" && strings.Contains(res.stderr, "warning") {
 			t.Errorf("creating %s warns %q, want %q", args[0], res.stderr, warning)
 		}
 	}

@@ -52,6 +52,8 @@ type File struct {
 
 	// Path is where the file was read from.
 	Path string `json:"-"`
+	// isDefault is set if Open fell back to the saved default.
+	isDefault bool
 }
 
 // Node describes one node. API and Admin are its public and admin addresses, as
@@ -77,7 +79,7 @@ type Player struct {
 // version may have written.
 func Read(path string) (*File, error) {
 	text, err := os.ReadFile(path)
-	if errors.Is(err, fs.ErrNotExist) && stopped(path) {
+	if errors.Is(err, fs.ErrNotExist) && inDevDirectory(path) {
 		return nil, fmt.Errorf("the cluster of %s has stopped; start it again with `edgereel dev --data %s`", path, filepath.Dir(path))
 	}
 	if err != nil {
@@ -99,7 +101,11 @@ func Open(flag string) (*File, error) {
 	if err != nil {
 		return nil, err
 	}
-	return Read(path)
+	f, err := Read(path)
+	if err == nil {
+		f.isDefault = flag == "" && os.Getenv(EnvName) == ""
+	}
+	return f, err
 }
 
 func (f *File) check() error {
@@ -211,9 +217,9 @@ func Write(path string, f *File) error {
 	return nil
 }
 
-// stopped reports whether the directory of a missing cluster file still holds the
-// state of `edgereel dev`, which means that the dev cluster was stopped.
-func stopped(path string) bool {
+// inDevDirectory reports whether a cluster file's directory holds the state of `edgereel dev`.
+// If the file is then missing, the dev cluster was stopped.
+func inDevDirectory(path string) bool {
 	_, err := os.Stat(filepath.Join(filepath.Dir(path), "dev.json")) //nolint:gosec // the user names the file
 	return err == nil
 }
@@ -231,7 +237,11 @@ func Find(flag string) (string, error) {
 	if path := os.Getenv(EnvName); path != "" {
 		return orNamed(path), nil
 	}
-	note, err := defaultPathFile()
+	return savedDefault()
+}
+
+func savedDefault() (string, error) {
+	note, err := cacheFile(defaultFile)
 	if err != nil {
 		return "", ErrNone // without a home directory, no default can be stored
 	}
@@ -243,21 +253,33 @@ func Find(flag string) (string, error) {
 		return "", fmt.Errorf("find the default cluster: %w", err)
 	}
 	path := strings.TrimSpace(string(text))
-	if _, err := os.Stat(path); err != nil && !stopped(path) { //nolint:gosec // the path comes from the user's own cache directory
+	if _, err := os.Stat(path); err != nil && !inDevDirectory(path) { //nolint:gosec // the path comes from the user's own cache directory
 		return "", fmt.Errorf("the default cluster's file no longer exists (%s): start `edgereel dev` again, or pass --cluster FILE", path)
 	}
 	return path, nil
 }
 
 // Remember makes the given cluster file the default that Find falls back to.
-func Remember(path string) error {
+func Remember(path string) error { return setDefault(path, false) }
+
+// Choose is like Remember, for a cluster that the user has named in this terminal.
+func Choose(path string) error { return setDefault(path, true) }
+
+func setDefault(path string, chosen bool) error {
 	path, err := filepath.Abs(path)
 	if err != nil {
 		return fmt.Errorf("remember the cluster file: %w", err)
 	}
-	note, err := defaultPathFile()
+	c := readChoices()
+	if chosen {
+		c.Chosen, c.Terminal = path, terminal()
+	}
+	note, err := cacheFile(defaultFile)
 	if err == nil {
 		err = os.MkdirAll(filepath.Dir(note), 0o700)
+	}
+	if err == nil {
+		err = c.record(path)
 	}
 	if err == nil {
 		err = durable.WriteFile(note, []byte(path+"\n"), 0o600)
@@ -268,10 +290,13 @@ func Remember(path string) error {
 	return nil
 }
 
-func defaultPathFile() (string, error) {
+// defaultFile holds the path of the default cluster's file.
+const defaultFile = "last-dev"
+
+func cacheFile(name string) (string, error) {
 	cache, err := os.UserCacheDir()
 	if err != nil {
 		return "", err
 	}
-	return filepath.Join(cache, "edgereel", "last-dev"), nil
+	return filepath.Join(cache, "edgereel", name), nil
 }

@@ -133,7 +133,7 @@ func Main(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io
 	if err != nil {
 		return report(stderr, &failure{ExitUsage, err}, helpOf(parser.Model.Node, args), false)
 	}
-	err = parser.run(ctx, parsed)
+	err = parser.run(withTarget(ctx, nameOf(parsed.Selected()), stderr), parsed)
 	code = report(std.err, err, "", changed.Load())
 	if isNotFound(err) {
 		if path := defaultClusterOf(parsed); path != "" {

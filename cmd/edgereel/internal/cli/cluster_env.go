@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"fmt"
 	"strings"
 
@@ -20,7 +21,8 @@ CA is the path of the CA certificate. If the cluster file has them,
 it also prints OPERATOR_TOKEN, and the TOKEN and WALLET of the first player. The
 tokens are secrets. OPERATOR_TOKEN is the file's own token, which has every role after
 cluster init or dev: never give that one to a brand. dev also writes operator.json, a
-cluster file whose token has only the operator role.
+cluster file whose token has only the operator role. If the command fails, its output
+unsets the variables.
 
 Examples:
   eval "$(edgereel cluster env)"
@@ -29,9 +31,14 @@ Examples:
 }
 
 // Run prints the variables.
-func (c *clusterEnv) Run(std *streams) error {
+func (c *clusterEnv) Run(ctx context.Context, std *streams) error {
 	file, err := clusterfile.Open(c.Cluster)
+	if err == nil {
+		err = confirmTarget(ctx, file)
+	}
 	if err != nil {
+		// eval ignores the exit code, and would keep the variables of an earlier cluster.
+		fmt.Fprintln(std.out, "unset NODE NODES ADMIN CA OPERATOR_TOKEN TOKEN WALLET; false")
 		return err
 	}
 	variables := [][2]string{{"NODE", file.Nodes[0].API}, {"ADMIN", file.Nodes[0].Admin}, {"CA", file.CAFile()}, {"OPERATOR_TOKEN", file.OperatorToken}}

@@ -31,6 +31,10 @@ func (*clusterUse) Help() string {
 the one that dev prints, it makes that cluster the default until the next login, use or
 dev. --cluster and EDGEREEL_CLUSTER accept the same values, and override the default.
 
+All terminals share the default. If you have a cluster that is not a sandbox and any
+other cluster, a command that can change one accepts the default only in the terminal
+that chose it with login or use. Scripts should set EDGEREEL_CLUSTER.
+
 Examples:
   edgereel cluster use
   edgereel cluster use staging
@@ -97,5 +101,5 @@ func choose(std *streams, path string) error {
 	if other := os.Getenv(clusterfile.EnvName); other != "" {
 		fmt.Fprintf(std.err, "%s=%s overrides the default cluster in this shell: unset it, or pass --cluster.\n", clusterfile.EnvName, other)
 	}
-	return clusterfile.Remember(path)
+	return clusterfile.Choose(path)
 }

@@ -31,6 +31,9 @@ func dial(ctx context.Context, file *clusterfile.File, opts admin.Options) (*adm
 
 // dialWith is like dial, for a cluster file whose CAs and signing key are already in cfg.
 func dialWith(ctx context.Context, file *clusterfile.File, cfg client.Config, opts admin.Options) (*admin.Client, error) {
+	if err := confirmTarget(ctx, file); err != nil {
+		return nil, err
+	}
 	return admin.Connect(ctx, file, notingChanges(ctx, cfg), opts)
 }
 

@@ -53,7 +53,8 @@ func hasFlag(command *kong.Node, name string) bool {
 func waitsForServer(command *kong.Node) bool {
 	run := command.Target.Addr().MethodByName("Run")
 	cancelable := run.IsValid() && run.Type().NumIn() > 0 && run.Type().In(0) == reflect.TypeFor[context.Context]()
-	return cancelable && (hasFlag(command, "cluster") || hasFlag(command, "endpoint"))
+	local := nameOf(command) == "cluster env" // it only reads the cluster file
+	return cancelable && !local && (hasFlag(command, "cluster") || hasFlag(command, "endpoint"))
 }
 
 type timeoutKey struct{}

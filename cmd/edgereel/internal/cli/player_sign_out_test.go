@@ -32,7 +32,7 @@ func TestPlayerSignOut_NoWalletChangesNothing(t *testing.T) {
 	}
 	var out strings.Builder
 	code := Main(t.Context(), []string{"player", "sign-out", "typo", "--timeout", "10s", "--cluster", filepath.Join(dir, "cluster.json")}, nil, &out, &out)
-	if code != ExitFailed || !strings.HasPrefix(out.String(), `edgereel: not_applied: player "typo" has no wallet`) {
+	if code != ExitFailed || !strings.Contains(out.String(), "\n"+`edgereel: not_applied: player "typo" has no wallet`) {
 		t.Errorf("exit code %d: %s", code, &out)
 	}
 }
