@@ -32,7 +32,7 @@ import (
 const gameDayPlan = `cluster: prod
 shards: 3
 approvals: by-token
-operators: [{id: acme, jurisdiction: MT}, {id: gameday, jurisdiction: MT}, {id: strict, jurisdiction: MT, second_approver: true}]
+operators: [{id: licensed, jurisdiction: MT}, {id: acme, jurisdiction: TEST}, {id: gameday, jurisdiction: TEST}, {id: strict, jurisdiction: TEST, second_approver: true}]
 voters: [eu-west-1, us-east-1, ap-south-1]
 nodes:
   - {node: edge, region: eu-west, address: "127.0.0.1:7441"}
@@ -169,6 +169,22 @@ func (g *gameDay) warnings(brand string) string {
 	return strings.Join(r.Warnings, "\n")
 }
 
+func TestLive_RefusesARealBrand(t *testing.T) {
+	simulateGameDay(t, func(t *testing.T, g *gameDay) {
+		cfg, licensed := g.config("length: 3s"), g.as("licensed")
+		_, rehearsed := Rehearse(g.ctx, cfg, licensed)
+		_, confirmed := Live(g.ctx, cfg, licensed, "prod")
+		for _, err := range []error{rehearsed, confirmed} {
+			if err == nil || !strings.Contains(err.Error(), "licensed is a real brand") {
+				t.Errorf("a run at a real brand ends with %v", err)
+			}
+		}
+		if written, err := os.ReadDir(cfg.Dir); err != nil || len(written) > 0 {
+			t.Errorf("the refused run has begun: %v, %v", written, err)
+		}
+	})
+}
+
 // wantTidy checks that a run has left no money, and that the audit log has its start and its end.
 func (g *gameDay) wantTidy(outcome string) {
 	g.t.Helper()
@@ -283,7 +299,7 @@ func TestLive_Watches(t *testing.T) {
 	})
 }
 
-func TestLive_AtARealBrand(t *testing.T) {
+func TestLive_AtABrandInUse(t *testing.T) {
 	simulateGameDay(t, func(t *testing.T, g *gameDay) {
 		acme := g.as("acme")
 		seats, err := load.OpenSeats(g.ctx, g.client, acme.Token, 1, load.OpenConfig{Currency: currency, HomeRegions: []string{"us-east"}, AmountMinor: 5000, TTLSeconds: 3600})

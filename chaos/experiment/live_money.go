@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/chaos/load"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/internal/casino/moneytext"
 )
@@ -68,9 +69,13 @@ func (in *existing) money() Money {
 	}
 }
 
-// inspectBrand refuses a brand at which the players cannot play, and warns if it looks like a real one.
+// inspectBrand refuses a real brand and one at which the players cannot play. It warns if the brand is in use.
 func (in *existing) inspectBrand(ctx context.Context) error {
-	const advice = "create a brand for tests with `edgereel operator create`, and pass it to `edgereel-chaos token --operator`"
+	const useIt = "pass it to `edgereel-chaos token --operator`"
+	const advice = "create a brand for tests with `edgereel operator create`, and " + useIt
+	if err := load.RefuseRealBrand(ctx, in.ask, in.Token, useIt); err != nil {
+		return err
+	}
 	name := in.claims.Operator
 	brand, err := in.ask.Operator(in.Token).Brand(ctx, name)
 	switch {

@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"path/filepath"
 	"time"
 )
 
@@ -28,6 +29,10 @@ func main() {
 }
 
 func run(ctx context.Context, clusterFile, player string, port int) error {
+	// The lobby replaces the catalogue and deposits money that nobody paid.
+	if _, err := os.Stat(filepath.Join(filepath.Dir(clusterFile), "dev.json")); err != nil { //nolint:gosec // whoever starts the lobby names the file
+		return fmt.Errorf("%s is not in the directory of a dev cluster: pass the file that edgereel dev prints", clusterFile)
+	}
 	api, err := newOperatorAPI(clusterFile)
 	if err != nil {
 		return err

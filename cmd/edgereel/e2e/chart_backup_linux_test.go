@@ -83,7 +83,7 @@ func TestLong_ChartDrill(t *testing.T) {
 cat >plan.yaml <<END
 cluster: prod
 shards: 3
-operators: [{id: acme, jurisdiction: MT}]
+operators: [{id: acme, jurisdiction: TEST}]
 nodes:
   - {node: a, region: eu-west, address: "127.0.0.1:%d"}
   - {node: b, region: us-east, address: "127.0.0.1:%d"}

@@ -168,7 +168,7 @@ func (s *feedSinks) followAsSigningOperator() {
 
 // restore replaces the cluster with one from a backup.
 func (s *feedSinks) restore(target, key string) {
-	plan := "cluster: prod-2\noperators: [{id: acme, jurisdiction: MT}]\nnodes:\n"
+	plan := "cluster: prod-2\noperators: [{id: acme, jurisdiction: TEST}]\nnodes:\n"
 	for _, node := range founders {
 		s.hand[node].end(s.t, syscall.SIGKILL)
 		plan += fmt.Sprintf("  - {node: %s, region: %s, address: %q}\n", node, regionOf(node), s.address(node))

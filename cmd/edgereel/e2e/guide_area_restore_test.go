@@ -66,7 +66,7 @@ edgereel backup verify --target backups --identity backup-key.txt
 
 // foundThreeAreas starts nine voters, of which those of the area us come last. It opens a wallet there.
 func foundThreeAreas(r *reader) {
-	plan := "cluster: world\nshards: 9\noperators:\n  - {id: acme, jurisdiction: MT, area: eu}\n  - {id: acme-us, jurisdiction: MT, area: us}\nnodes:\n"
+	plan := "cluster: world\nshards: 9\noperators:\n  - {id: acme, jurisdiction: TEST, area: eu}\n  - {id: acme-us, jurisdiction: TEST, area: us}\nnodes:\n"
 	var start string
 	for i, region := range []string{"eu-west", "eu-central", "eu-north", "ap-south", "ap-central", "ap-east", "us-east", "us-central", "us-north"} {
 		plan += fmt.Sprintf("  - {node: %s-1, region: %[1]s, area: %s, address: \"127.0.0.1:%d\"}\n", region, region[:2], 7443+2*i)

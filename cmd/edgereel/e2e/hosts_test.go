@@ -50,7 +50,7 @@ func startShardedHosts(t *testing.T, bin, more string, shards int) *hosts {
 	var err error
 	h.port, err = provision.FreePorts(20)
 	h.must(err)
-	plan := "cluster: prod\noperators: [{id: acme, jurisdiction: MT}, {id: rival, jurisdiction: MT}]\nnodes:\n"
+	plan := "cluster: prod\noperators: [{id: acme, jurisdiction: TEST}, {id: rival, jurisdiction: TEST}]\nnodes:\n"
 	for _, node := range founders {
 		plan += fmt.Sprintf("  - {node: %s, region: %s, address: %q}\n", node, regionOf(node), h.address(node))
 	}

@@ -75,6 +75,7 @@ func TestReleased_Areas(t *testing.T) {
 			h.restoreFrom(dir)
 			h.startInProcess(areaVoters, func(*node.Options) {})
 			h.expectAreas(state)
+			h.ok(h.run("operator", "set", "demo", "--jurisdiction", "TEST", "--reason", "test players"))
 			h.ok(h.run("play", "--game", "harbor-lines", "--rounds", "6", "--players", "6", "--history", "history.jsonl"))
 			h.expectJackpots(r, "--history", "history.jsonl")
 		})

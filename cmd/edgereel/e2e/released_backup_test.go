@@ -25,6 +25,7 @@ func TestReleased_Backup(t *testing.T) {
 			h.expectProofs(dir, "restored")
 			h.expectLineage(dir, k.Lineage)
 		}
+		h.ok(h.run("operator", "set", "demo", "--jurisdiction", "TEST", "--reason", "test players"))
 		h.ok(h.run("play", "--game", releasedGame, "--rounds", "9", "--players", "3", "--history", "history.jsonl"))
 		if r.Before(released.V050) {
 			h.ok(h.run("ledger", "verify", "--history", "history.jsonl"))

@@ -51,7 +51,7 @@ func TestLong_RestoreOlderClusterWithArchive(t *testing.T) {
 	t.Log(h.ok(h.runAny("backup", "drill", "--target", target, "--identity", "key.txt")))
 	nodes := []string{"eu-1", "eu-2", "us-1", "us-2", "sa-1", "af-edge"}
 	voters := nodes[:5]
-	plan := fmt.Sprintf("cluster: prod-2\noperators: [{id: acme, jurisdiction: MT}]\nvoters: [%s]\nnodes:\n", strings.Join(voters, ", "))
+	plan := fmt.Sprintf("cluster: prod-2\noperators: [{id: acme, jurisdiction: TEST}]\nvoters: [%s]\nnodes:\n", strings.Join(voters, ", "))
 	for _, node := range nodes {
 		plan += fmt.Sprintf("  - {node: %s, region: %s, address: %q}\n", node, regionOf(node), h.address(node))
 	}

@@ -268,7 +268,7 @@ func (s *sixVoters) restore(target, id string, flags ...string) result {
 	s.t.Helper()
 	s.kill(slices.Concat(founders, laterHosts)...)
 	s.must(os.RemoveAll(s.dir))
-	plan := "cluster: " + id + "\noperators: [{id: acme, jurisdiction: MT}]\nnodes:\n"
+	plan := "cluster: " + id + "\noperators: [{id: acme, jurisdiction: TEST}]\nnodes:\n"
 	for _, node := range founders {
 		plan += fmt.Sprintf("  - {node: %s, region: %s, address: %q}\n", node, regionOf(node), s.address(node))
 	}

@@ -340,7 +340,7 @@ func (x *exampleShard) restoreAndCheck() {
 		x.end(node)
 	}
 	h := newHosts(x.t, x.bin, "restored", len(founders))
-	plan := "cluster: restored\noperators: [{id: acme, jurisdiction: MT}, {id: rival, jurisdiction: MT}]\nnodes:\n"
+	plan := "cluster: restored\noperators: [{id: acme, jurisdiction: TEST}, {id: rival, jurisdiction: TEST}]\nnodes:\n"
 	for _, node := range founders {
 		plan += fmt.Sprintf("  - {node: %s, region: %s, address: %q}\n", node, regionOf(node), h.address(node))
 	}

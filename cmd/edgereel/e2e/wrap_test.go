@@ -71,7 +71,7 @@ func TestWrappedKeys(t *testing.T) {
 	r.run(block{script: `cat >plan.yaml <<END
 cluster: prod
 shards: 3
-operators: [{id: acme, jurisdiction: MT}]
+operators: [{id: acme, jurisdiction: TEST}]
 nodes:
   - {node: eu-west-1, region: eu-west, address: "127.0.0.1:7443"}
   - {node: us-east-1, region: us-east, address: "127.0.0.1:7445"}

@@ -23,7 +23,7 @@ const maxStake = 1_000_000_000
 
 type liveCommand struct {
 	Scenario   string `arg:"" help:"A scenario file, or the name of a built-in scenario."`
-	Cluster    string `help:"The cluster file. Defaults to $$EDGEREEL_CLUSTER, then to the most recent dev cluster." placeholder:"FILE"`
+	Cluster    string `help:"The cluster file. Defaults to $$EDGEREEL_CLUSTER, then to the most recent dev cluster." placeholder:"FILE" type:"path"`
 	Token      string `required:"" env:"EDGEREEL_CHAOS_TOKEN_FILE" help:"File containing a token with the chaos role; see edgereel-chaos token." placeholder:"FILE"`
 	Inject     string `help:"Shell command that injects the fault into the node $$NODE in $$REGION, and then exits." placeholder:"COMMAND" and:"commands" xor:"platform"`
 	Heal       string `help:"Shell command that ends the fault. It must be safe to repeat." placeholder:"COMMAND" and:"commands"`
@@ -40,7 +40,8 @@ type liveCommand struct {
 func (*liveCommand) Help() string {
 	return `Judges how an existing cluster copes with a fault. Without --confirm, it only prints the
 planned actions, and whose money would move. The test players belong to the token's
-brand, so use a brand for tests. Their wallets are emptied at the end.
+brand, which must have the jurisdiction TEST unless the cluster is a dev cluster. Their
+wallets are emptied at the end.
 
 The commands of --inject and --heal run once for each selected node, with the variables
 NODE, REGION, FAULT and FAULT_SECONDS. Without them, the nodes must be local processes.
@@ -72,7 +73,7 @@ func (c *liveCommand) Run(ctx context.Context, std *streams) error {
 	if c.Stake < 1 || c.Stake > maxStake {
 		return usage(fmt.Errorf("--stake %d is not between 1 and %d", c.Stake, maxStake))
 	}
-	e, err := c.existing()
+	e, err := c.existing(std)
 	if err != nil {
 		return usage(err)
 	}
@@ -115,12 +116,13 @@ func (c *liveCommand) replay() string {
 }
 
 // existing describes the target cluster, based on the cluster file and the flags.
-func (c *liveCommand) existing() (experiment.Existing, error) {
+func (c *liveCommand) existing(std *streams) (experiment.Existing, error) {
 	e := experiment.Existing{Admins: map[string]string{}, Inject: c.Inject, Heal: c.Heal}
 	file, err := clusterfile.Open(c.Cluster)
 	if err != nil {
 		return e, err
 	}
+	fmt.Fprintf(std.err, "Cluster: %s\n", file)
 	if e.Roots, err = file.Roots(); err != nil {
 		return e, err
 	}

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -20,7 +21,7 @@ const longestToken = 24 * time.Hour
 type tokenCommand struct {
 	Operator string        `help:"The brand whose money the test players use. Defaults to the cluster file's." placeholder:"ID"`
 	Keys     string        `required:"" help:"The token key file that the cluster's nodes use." placeholder:"FILE"`
-	Cluster  string        `help:"The cluster file. Defaults to $$EDGEREEL_CLUSTER, then to the most recent dev cluster." placeholder:"FILE"`
+	Cluster  string        `help:"The cluster file. Defaults to $$EDGEREEL_CLUSTER, then to the most recent dev cluster." placeholder:"FILE" type:"path"`
 	For      time.Duration `help:"How long the token is valid, at most 24h." default:"1h"`
 }
 
@@ -29,7 +30,7 @@ func (*tokenCommand) Help() string {
 	return `Prints a short-lived token that allows fault injection. Only these tokens have the
 chaos role, and issuing one requires the token keys. It can also read the whole ledger,
 and make payments and issue tokens at its brand, so store it in a file that only you
-can read. Use a brand for tests, because the players' rounds count in its reports.
+can read. Outside a dev cluster, runs need a brand whose jurisdiction is TEST.
 
 Example:
 
@@ -60,11 +61,7 @@ func (c *tokenCommand) Run(ctx context.Context, std *streams) error {
 	if err != nil {
 		return err
 	}
-	if c.Operator == "" {
-		c.Operator = holder.Operator
-		fmt.Fprintf(std.err, "Warning: runs with this token move the money of the brand %s. Name a brand for tests with --operator.\n", c.Operator)
-	}
-	text, err := issuer.Operator(c.Operator, []string{gateway.RoleOperator, gateway.RoleAuditor, token.RoleStaffTokens, faults.Role}, c.For)
+	text, err := issuer.Operator(cmp.Or(c.Operator, holder.Operator), []string{gateway.RoleOperator, gateway.RoleAuditor, token.RoleStaffTokens, faults.Role}, c.For)
 	if err != nil {
 		return err
 	}

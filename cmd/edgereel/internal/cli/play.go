@@ -16,6 +16,7 @@ import (
 	"github.com/edgereel/edgereel/chaos/load"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
+	"github.com/edgereel/edgereel/internal/util/devname"
 )
 
 const (
@@ -51,8 +52,8 @@ func (*playCommand) Help() string {
 the client fails over to another node and retries with the same idempotency keys.
 The exit code is 1 if a round was not played or an outcome is still unknown.
 
-The rounds are booked like any others, and the command deposits what its wallets lack
-for them. To check production without moving a brand's money, use edgereel doctor.
+The command deposits what its wallets lack, so it runs only in a dev cluster or for a
+brand whose jurisdiction is TEST. To check a real brand's cluster, use edgereel doctor.
 
 Examples:
   edgereel play --game comet-spins --rounds 200
@@ -77,6 +78,9 @@ func (p *playCommand) Run(ctx context.Context, std *streams) error {
 	}
 	file, err := clusterfile.Open(p.Cluster)
 	if err != nil {
+		return err
+	}
+	if err := admitPlay(ctx, file); err != nil {
 		return err
 	}
 	cfg, err := file.ClientConfig() // like real players, the simulated ones use only the nodes that they are given
@@ -128,6 +132,20 @@ func (p *playCommand) Run(ctx context.Context, std *streams) error {
 		return fmt.Errorf("stopped after %d of %d rounds; run the command again to continue", result.Rounds, p.Rounds)
 	}
 	return nil
+}
+
+// admitPlay refuses a cluster that the user did not choose, and a real brand. Without an operator
+// token nothing can be deposited, so the file's players spend only their own money.
+func admitPlay(ctx context.Context, file *clusterfile.File) error {
+	if file.OperatorToken == "" || devname.Is(file.Cluster()) {
+		return confirmTarget(ctx, file)
+	}
+	c, err := dial(ctx, file, failingOver(ctx))
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	return load.RefuseRealBrand(ctx, c.Client, file.OperatorToken, "log in with its token, or play in `edgereel dev`")
 }
 
 // fundsMinor returns the stakes of all rounds, because one player may play them all.

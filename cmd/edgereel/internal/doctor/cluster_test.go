@@ -64,7 +64,7 @@ func planCluster(t *testing.T, voters, edges []string) *cluster {
 	dir := t.TempDir()
 	c := &cluster{t: t, file: filepath.Join(dir, "prod", "cluster.json"), voters: voters, configs: map[string]config.Config{}, running: map[string]*nodes.Node{}}
 	all := slices.Concat(voters, edges)
-	plan := "cluster: prod\noperators: [{id: acme, jurisdiction: MT}]\nnodes:\n"
+	plan := "cluster: prod\noperators: [{id: acme, jurisdiction: TEST}]\nnodes:\n"
 	for i, name := range all {
 		plan += fmt.Sprintf("  - {node: %s, region: %s, address: \"127.0.0.1:%d\"}\n", name, regionOf(name), 7000+2*i)
 		if !slices.Contains(c.regions, regionOf(name)) {

@@ -27,3 +27,15 @@ func TestPlay_DepositsOnlyWhatItsRoundsLack(t *testing.T) {
 		c.want(0, "no payment provider knows it", "play --game harbor-lines --rounds 2 --players 2")
 	})
 }
+
+func TestPlay_RefusesARealBrand(t *testing.T) {
+	tier.CI(t)
+	loopback.Simulate(t, func(t *testing.T) {
+		c := startCluster(t, threeRegions)
+		c.want(0, "Cluster: prod ("+c.file+")\n", "operator set acme --jurisdiction MT --reason licence")
+		c.want(1, "not_applied: test players get money that nobody paid, and acme is a real brand", "play --game harbor-lines --rounds 2")
+		c.want(1, "has no wallet", "player sign-out load-1")
+		c.want(0, "", "operator set acme --jurisdiction TEST --reason tests")
+		c.want(0, "Deposited 2.00 EUR", "play --game harbor-lines --rounds 2")
+	})
+}

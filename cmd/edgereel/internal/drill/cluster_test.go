@@ -87,7 +87,7 @@ func simulatePast(t *testing.T, prepare func(*testing.T)) (end time.Time) {
 func writePlan(t *testing.T, id, extra string) string {
 	t.Helper()
 	port := must(provision.FreePorts(6))(t)
-	plan := fmt.Sprintf("cluster: %s\nshards: 3\n%soperators: [{id: acme, jurisdiction: MT}]\nnodes:\n", id, extra)
+	plan := fmt.Sprintf("cluster: %s\nshards: 3\n%soperators: [{id: acme, jurisdiction: TEST}]\nnodes:\n", id, extra)
 	for i, name := range regions {
 		plan += fmt.Sprintf("  - {node: %s, region: %[1]s, address: \"127.0.0.1:%d\"}\n", name, port+2*i)
 	}
