@@ -25,7 +25,7 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with:
-          fetch-depth: 0 # the compatibility tests build earlier releases
+          fetch-depth: 0 # the compatibility checks need the source of the latest release
           persist-credentials: false
       - uses: ./.github/actions/setup
       - run: .ci/run
