@@ -16,7 +16,7 @@ import (
 	"github.com/edgereel/edgereel/internal/testkit/unitgame"
 )
 
-// featureCalls leave the state that v0.3.0 to v0.7.0 introduced in a cluster, except for areas.
+// featureCalls leave the state that v0.3.0 to v0.8.0 introduced in a cluster, except for areas.
 // Each must succeed.
 var featureCalls = []question{
 	// A second brand with a profile, a catalogue and an access policy.
@@ -66,6 +66,7 @@ var featureCalls = []question{
 
 	// A seamless brand, which leaveWinInOutbox continues with.
 	{call: "BrandService/SetBrand", body: `{"operator":"demo-seamless","create":true,"seamless":true,"jurisdiction":"demo","reason":"contract"}`},
+	{call: "BrandService/SetBrand", body: `{"operator":"demo-seamless","currencies":[{"currency":"BTC","exponent":8,"min_stake_minor":10,"max_stake_minor":50000}],"frame_origins":["*"],"reason":"aggregator"}`},
 	{run: "cluster token demo-seamless --role operator --json", keep: map[string]string{"casino": "prints.token"}},
 	{call: "OperatorService/OpenWallet", as: "casino", body: `{"player":"demo-eu","currency":"EUR","home_region":"eu-west"}`, keep: map[string]string{"seamless": "answer.wallet.wallet"}},
 
@@ -176,5 +177,6 @@ func storedReports() []question {
 		{call: "ReportService/ListTransactions", as: "nova", body: `{` + filter + `}`},
 		{call: "ReportService/ListRounds", as: "nova", body: `{"wallet":"$limited"}`},
 		{call: "ReportService/GetRound", as: "nova", body: `{"round":"$round"}`},
+		{call: "ReportService/GetRound", as: "demo-seamless", body: `{"round":"$owed_win"}`},
 	}
 }

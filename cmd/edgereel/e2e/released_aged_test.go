@@ -5,6 +5,7 @@ package e2e
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -29,6 +30,9 @@ const (
 	agedSegmentRecords = 16
 	agedBy             = 200 * 24 * time.Hour
 	agedExpiredIDs     = 2 * agedSegmentRecords
+	agedYoungIDs       = storage.PackSegments * agedSegmentRecords
+	// agedKeyFileKeys gives shard 1 enough key files for a merged index and a second one.
+	agedKeyFileKeys = 48
 )
 
 // agedArchives gives two voters an archive each. The third keeps its pack in its data directory.
@@ -47,8 +51,15 @@ var agedFiles = map[string]int{
 	"archive-*/00000001/*/00000000000000001025-*.seg*":       2,
 	"nodes/*/data/journal/00000001/00000000000000001025.seg": 1,
 	"nodes/*/data/journal/00000002/pruned":                   3,
-	"nodes/*/data/expired/1/*.keys":                          6,
 	"nodes/*/data/roots/*":                                   6,
+}
+
+// agedKeyFiles adds to agedFiles. Before v0.8.0, only expired ids left the memory.
+func agedKeyFiles(r released.Release) map[string]int {
+	if r.Before(released.V080) {
+		return map[string]int{"nodes/*/data/expired/1/*.keys": 6}
+	}
+	return map[string]int{"nodes/*/data/expired/1/*.keys": 63, "nodes/*/data/expired/1/*.index": 6}
 }
 
 // agedState is the aged cluster's kept.json.
@@ -56,6 +67,8 @@ type agedState struct {
 	Recipient    string `json:"recipient"`
 	Wallet       string `json:"wallet"`
 	BalanceMinor int64  `json:"balance_minor"`
+	// StoppedMS is the time of the stop. It is 0 before v0.8.0.
+	StoppedMS int64 `json:"stopped_ms"`
 	// Reads has a statement from the pack, and the boundary of the pruned shard.
 	Reads  []keptRead     `json:"reads"`
 	Events map[string]any `json:"events"`
@@ -83,8 +96,15 @@ func TestReleased_AgedCluster(t *testing.T) {
 		t.Run("restarted", func(t *testing.T) {
 			h := planHosts(t, program(t), "aged")
 			state := unpackAged(t, r, h.dir)
-			h.prepareAged(state.Recipient, agedArchives, time.Now())
-			h.startWithSmallSegments()
+			var ago time.Duration
+			if state.StoppedMS != 0 { // the young ids then never expire
+				ago = time.Since(time.UnixMilli(state.StoppedMS))
+			}
+			h.prepareAged(state.Recipient, agedArchives, time.Now().Add(-ago))
+			h.startWithSmallSegments(ago)
+			if state.StoppedMS != 0 {
+				h.expectYoungIDs(state)
+			}
 			h.expectAged(state)
 			h.expectProofs(h.dir, "consistent")
 		})
@@ -93,7 +113,10 @@ func TestReleased_AgedCluster(t *testing.T) {
 			state := unpackAged(t, r, dir)
 			state.forgetPrunedFounder()
 			h.restoreFrom(dir)
-			h.startWithSmallSegments()
+			h.startWithSmallSegments(0)
+			if time.Since(time.UnixMilli(state.StoppedMS)) < 123*24*time.Hour {
+				h.expectYoungIDs(state)
+			}
 			h.expectAged(state)
 			h.expectProofs(dir, "restored")
 		})
@@ -103,14 +126,16 @@ func TestReleased_AgedCluster(t *testing.T) {
 func unpackAged(t *testing.T, r released.Release, dir string) agedState {
 	t.Helper()
 	unpack(t, storedBy(r).part("aged"), dir)
-	if wrong := wrongAgedFiles(dir); len(wrong) > 0 {
+	if wrong := wrongAgedFiles(r, dir); len(wrong) > 0 {
 		t.Fatal(wrong)
 	}
 	return released.Read[agedState](t, filepath.Join(dir, "kept.json"))
 }
 
-func wrongAgedFiles(dir string) (wrong []string) {
-	for pattern, want := range agedFiles {
+func wrongAgedFiles(r released.Release, dir string) (wrong []string) {
+	counts := agedKeyFiles(r)
+	maps.Copy(counts, agedFiles)
+	for pattern, want := range counts {
 		if found, _ := filepath.Glob(filepath.Join(dir, pattern)); len(found) != want {
 			wrong = append(wrong, fmt.Sprintf("%d files match %s, want %d", len(found), pattern, want))
 		}
@@ -119,9 +144,23 @@ func wrongAgedFiles(dir string) (wrong []string) {
 }
 
 // startWithSmallSegments runs the voters in this process, because the binary has no such setting.
-func (h *hosts) startWithSmallSegments() {
+// Their clocks are behind by ago.
+func (h *hosts) startWithSmallSegments(ago time.Duration) {
 	h.t.Helper()
-	h.startInProcess(devRegions, func(o *node.Options) { o.SegmentRecords = agedSegmentRecords })
+	h.startInProcess(devRegions, func(o *node.Options) {
+		o.SegmentRecords, o.Now = agedSegmentRecords, func() time.Time { return time.Now().Add(-ago) }
+	})
+}
+
+// expectYoungIDs retries a payment from each key file with unexpired ids, and expects its first response.
+func (h *hosts) expectYoungIDs(state agedState) {
+	h.t.Helper()
+	for i := 0; i < agedYoungIDs; i += agedKeyFileKeys / 2 {
+		paid, err := h.depositCent(state.Wallet, fmt.Sprint("young-", i))
+		if wantMinor := state.BalanceMinor - int64(agedYoungIDs-1-i); err != nil || !paid.GetRepeat() || paid.GetBalanceMinor() != wantMinor {
+			h.t.Fatalf("the retry of young-%d returned {%v} and %v, want a repeat with a balance of %d", i, paid, err, wantMinor)
+		}
+	}
 }
 
 func (h *hosts) expectAged(state agedState) {
@@ -163,7 +202,7 @@ func (h *hosts) prepareAged(recipient string, archives map[string]config.Archive
 // TestWriteFolder_Aged has the latest release write the aged cluster; see testdata/folders/README.md.
 func TestWriteFolder_Aged(t *testing.T) {
 	stored := newStoredData(t)
-	h := planHosts(t, programWithClock(t, fmt.Sprintf("SegmentRecords: %d, ", agedSegmentRecords)), "aged")
+	h := planHosts(t, programWithClock(t, fmt.Sprintf("SegmentRecords: %d, KeyFileKeys: %d, ", agedSegmentRecords, agedKeyFileKeys)), "aged")
 	for _, dir := range []string{"keys", "dev-backup", "archive-folder", "archive-target"} {
 		h.must(os.MkdirAll(filepath.Join(h.dir, dir), 0o700))
 	}
@@ -210,11 +249,12 @@ func TestWriteFolder_Aged(t *testing.T) {
 	})
 	run(0, nil, func() {
 		deposit(pruned, "young-", 2*agedSegmentRecords)
-		state.BalanceMinor = deposit(state.Wallet, "young-", storage.PackSegments*agedSegmentRecords)
+		state.BalanceMinor = deposit(state.Wallet, "young-", agedYoungIDs)
 	})
 	// The archives are added last, so that they receive a pack instead of its segments.
 	run(0, agedArchives, func() {
-		poll.UntilOrReport(t, func() string { return fmt.Sprint(wrongAgedFiles(h.dir)) }, 2*time.Minute, func() bool { return len(wrongAgedFiles(h.dir)) == 0 })
+		wrong := func() []string { return wrongAgedFiles(released.Latest(), h.dir) }
+		poll.UntilOrReport(t, func() string { return fmt.Sprint(wrong()) }, 2*time.Minute, func() bool { return len(wrong()) == 0 })
 		setTerm("off") // nothing more is pruned, however old the tarball gets
 		writeProofs(h, round)
 		state.Events, state.Reads = h.events(), newScript(h.cluster).record([]question{
@@ -223,6 +263,7 @@ func TestWriteFolder_Aged(t *testing.T) {
 			{call: "OperatorService/GetStatement", body: fmt.Sprintf(`{"wallet":%q}`, state.Wallet)},
 		})
 	})
+	state.StoppedMS = time.Now().UnixMilli()
 	out, err := json.Marshal(state)
 	h.must(err)
 	write(t, filepath.Join(h.dir, "kept.json"), out)
