@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
@@ -74,9 +75,7 @@ func (s *Selector) set(key, value string) error {
 		if err := SortCount.check(value); err != nil {
 			return 0, fmt.Errorf("%s %w", what, err)
 		}
-		n := 0
-		_, err := fmt.Sscan(value, &n)
-		return n, err
+		return strconv.Atoi(value)
 	}
 	switch key {
 	case "area":

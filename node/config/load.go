@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -25,6 +26,10 @@ import (
 )
 
 const envPrefix = "EDGEREEL_"
+
+// paddedAmount matches the leading zeros of an amount, which YAML would read as octal. Other
+// numbers keep YAML's rule, because some of them must never change in a running cluster.
+var paddedAmount = regexp.MustCompile(`(?i)(_minor["']?\s*:\s*(?:&\S+\s+)?\+?)0[0_]*(\d)`)
 
 // Load reads the configuration at path, applies overrides from the environment, fills
 // in defaults and validates the result. Every failure is an *Error.
@@ -90,7 +95,7 @@ func read(path string, environ []string, sources io.Writer) (Config, error) {
 		return Config{}, problem("--config", "cannot resolve the path: %v", err)
 	}
 	k := koanf.New(".")
-	if err := k.Load(rawbytes.Provider(text), yaml.Parser()); err != nil {
+	if err := k.Load(rawbytes.Provider(paddedAmount.ReplaceAll(text, []byte("$1$2"))), yaml.Parser()); err != nil {
 		return Config{}, problem("", "not valid YAML: %v", err)
 	}
 	overlay := envOverlay{kinds: envKinds()}

@@ -77,6 +77,7 @@ func Main(ctx context.Context, args []string, stdout, stderr io.Writer) (code in
 	}()
 	parser, err := kong.New(&commands{},
 		flags.Durations(),
+		flags.Integers(),
 		kong.Name("edgereel-chaos"),
 		kong.Description("Injects realistic faults into a cluster and reports a verdict that can be recomputed from the run's files."+"\n\n"+
 			"Start with `edgereel-chaos run kill-one-region`."),

@@ -29,6 +29,7 @@ func newCommandLine(options ...kong.Option) *commandLine {
 	c := &commandLine{}
 	c.Kong = kong.Must(&c.commands, append(options,
 		flags.Durations(),
+		flags.Integers(),
 		kong.Name("edgereel"),
 		kong.Description("Edgereel is a slot-game backend with wallets replicated across regions."),
 		kong.ConfigureHelp(kong.HelpOptions{Compact: true, NoExpandSubcommands: true}),
