@@ -117,7 +117,8 @@ func (o *Operator) GetStatement(ctx context.Context, request *edgereelv1.GetStat
 }
 
 // BlockPlayer blocks a player in all their wallets, closes their sessions and revokes
-// their tokens. Reuse the idempotency key when retrying after the effect unknown.
+// their tokens. Reuse the idempotency key when retrying after the effect unknown. A
+// self-exclusion is stored even if the ID has no wallet, so check PlayersWithoutWallet.
 func (o *Operator) BlockPlayer(ctx context.Context, request *edgereelv1.BlockPlayerRequest) (*edgereelv1.BlockPlayerResponse, error) {
 	return invoke(ctx, &o.handle, operation{kind: "block_player", timeout: operateCall}, (*node).BlockPlayer, request)
 }

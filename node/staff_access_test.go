@@ -73,7 +73,10 @@ func (o *office) namespaces(t *testing.T) {
 	o.shared(t, "invalid", "acme", "operator", "studio")
 	o.shared(t, "invalid", "acme", "admin", "support")
 	o.shared(t, "invalid", "nobody", "support")
-	brand, studio := o.shared(t, "", "acme", "operator", "auditor"), o.shared(t, "", "acme", "studio")
+	o.shared(t, "invalid", "nobody", "auditor")
+	o.shared(t, "invalid", "acme", "studio")
+	brand := o.shared(t, "", "acme", "operator", "auditor")
+	studio := returns(t, "", o.trust(o.operator).IssueToken, &edgereelv1.IssueTokenRequest{Holder: "acme", Roles: []string{"studio"}, TtlSeconds: 3600, AllStudios: true}).GetToken()
 	for _, text := range []string{brand, o.shared(t, "", "acme", "auditor")} {
 		c := o.client(0, text)
 		listed := returns(t, "", edgereelv1connect.NewBrandServiceClient(c).ListBrands, &edgereelv1.ListBrandsRequest{}).GetBrands()

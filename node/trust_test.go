@@ -61,7 +61,7 @@ func TestExpiryGauges(t *testing.T) {
 		admin := edgereelv1connect.NewTrustServiceClient(c.client(2, c.operator))
 		poll.Value(t, "a token", patience, func(ctx context.Context) (*edgereelv1.IssueTokenResponse, error) {
 			return admin.IssueToken(ctx, &edgereelv1.IssueTokenRequest{
-				Holder: "ann", Roles: []string{"auditor"}, TtlSeconds: uint32(30 * day / time.Second), Person: "bob", Reason: "an audit",
+				Holder: "ann", Roles: []string{"auditor"}, AllBrands: true, TtlSeconds: uint32(30 * day / time.Second), Person: "bob", Reason: "an audit",
 			})
 		})
 		endsIn(auditors, 30*day)

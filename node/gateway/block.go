@@ -26,7 +26,11 @@ func (o *operators) BlockPlayer(ctx context.Context, req *edgereelv1.BlockPlayer
 	if err != nil {
 		return nil, err
 	}
-	return b.block(ctx, req.GetPlayer(), req)
+	res, err := b.block(ctx, req.GetPlayer(), req)
+	if err == nil && len(res.GetWallets()) == 0 {
+		res.PlayersWithoutWallet = []string{req.GetPlayer()}
+	}
+	return res, err
 }
 
 // shardCaller sends a request to a shard's leader.

@@ -2122,7 +2122,8 @@ type BlockPlayerRequest struct {
 	// A self-exclusion cannot be lifted before until_ms, and lasts until it is lifted.
 	// Without a term it is permanent. It excludes allow_deposits and freeze_money.
 	SelfExclusion bool `protobuf:"varint,9,opt,name=self_exclusion,json=selfExclusion,proto3" json:"self_exclusion,omitempty"`
-	// Accept a player who has no wallet. self_exclusion implies this.
+	// Accept a player who has no wallet. A self-exclusion is stored even without it, so check
+	// players_without_wallet in the response.
 	AllowUnknownPlayer bool `protobuf:"varint,10,opt,name=allow_unknown_player,json=allowUnknownPlayer,proto3" json:"allow_unknown_player,omitempty"`
 	// Instead of player, up to 100 players who each get this block. Check unconfirmed_players
 	// in the response. Nodes up to v0.5.0 reject such a request.
@@ -2246,7 +2247,8 @@ type BlockPlayerResponse struct {
 	// Those of players who may not be blocked. Repeat the request with each of them as player,
 	// which completes the block or returns the error.
 	UnconfirmedPlayers []string `protobuf:"bytes,3,rep,name=unconfirmed_players,json=unconfirmedPlayers,proto3" json:"unconfirmed_players,omitempty"`
-	// Those of players who are blocked and have no wallet.
+	// The player, or those of players, who are blocked and have no wallet. If such a player has
+	// played, the ID is wrong and they can still play; MatchPlayers finds similar IDs.
 	PlayersWithoutWallet []string `protobuf:"bytes,4,rep,name=players_without_wallet,json=playersWithoutWallet,proto3" json:"players_without_wallet,omitempty"`
 	unknownFields        protoimpl.UnknownFields
 	sizeCache            protoimpl.SizeCache

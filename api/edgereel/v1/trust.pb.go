@@ -620,12 +620,18 @@ func (x *PublicNode) GetAddress() string {
 }
 
 type IssueTokenRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Holder        string                 `protobuf:"bytes,1,opt,name=holder,proto3" json:"holder,omitempty"`
-	Roles         []string               `protobuf:"bytes,2,rep,name=roles,proto3" json:"roles,omitempty"`
-	TtlSeconds    uint32                 `protobuf:"varint,3,opt,name=ttl_seconds,json=ttlSeconds,proto3" json:"ttl_seconds,omitempty"`
-	Person        string                 `protobuf:"bytes,4,opt,name=person,proto3" json:"person,omitempty"`
-	Reason        string                 `protobuf:"bytes,5,opt,name=reason,proto3" json:"reason,omitempty"`
+	state      protoimpl.MessageState `protogen:"open.v1"`
+	Holder     string                 `protobuf:"bytes,1,opt,name=holder,proto3" json:"holder,omitempty"`
+	Roles      []string               `protobuf:"bytes,2,rep,name=roles,proto3" json:"roles,omitempty"`
+	TtlSeconds uint32                 `protobuf:"varint,3,opt,name=ttl_seconds,json=ttlSeconds,proto3" json:"ttl_seconds,omitempty"`
+	Person     string                 `protobuf:"bytes,4,opt,name=person,proto3" json:"person,omitempty"`
+	Reason     string                 `protobuf:"bytes,5,opt,name=reason,proto3" json:"reason,omitempty"`
+	// Required for the role auditor without admin if the holder is no brand, because that token
+	// reads every brand.
+	AllBrands bool `protobuf:"varint,6,opt,name=all_brands,json=allBrands,proto3" json:"all_brands,omitempty"`
+	// Required for the role studio alone if the holder is no studio, because that token can push
+	// for every studio.
+	AllStudios    bool `protobuf:"varint,7,opt,name=all_studios,json=allStudios,proto3" json:"all_studios,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -693,6 +699,20 @@ func (x *IssueTokenRequest) GetReason() string {
 		return x.Reason
 	}
 	return ""
+}
+
+func (x *IssueTokenRequest) GetAllBrands() bool {
+	if x != nil {
+		return x.AllBrands
+	}
+	return false
+}
+
+func (x *IssueTokenRequest) GetAllStudios() bool {
+	if x != nil {
+		return x.AllStudios
+	}
+	return false
 }
 
 type IssueTokenResponse struct {
@@ -1496,14 +1516,18 @@ const file_edgereel_v1_trust_proto_rawDesc = "" +
 	"PublicNode\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x16\n" +
 	"\x06region\x18\x02 \x01(\tR\x06region\x12\x18\n" +
-	"\aaddress\x18\x03 \x01(\tR\aaddress\"\x92\x01\n" +
+	"\aaddress\x18\x03 \x01(\tR\aaddress\"\xd2\x01\n" +
 	"\x11IssueTokenRequest\x12\x16\n" +
 	"\x06holder\x18\x01 \x01(\tR\x06holder\x12\x14\n" +
 	"\x05roles\x18\x02 \x03(\tR\x05roles\x12\x1f\n" +
 	"\vttl_seconds\x18\x03 \x01(\rR\n" +
 	"ttlSeconds\x12\x16\n" +
 	"\x06person\x18\x04 \x01(\tR\x06person\x12\x16\n" +
-	"\x06reason\x18\x05 \x01(\tR\x06reason\"\x84\x01\n" +
+	"\x06reason\x18\x05 \x01(\tR\x06reason\x12\x1d\n" +
+	"\n" +
+	"all_brands\x18\x06 \x01(\bR\tallBrands\x12\x1f\n" +
+	"\vall_studios\x18\a \x01(\bR\n" +
+	"allStudios\"\x84\x01\n" +
 	"\x12IssueTokenResponse\x12\x14\n" +
 	"\x05token\x18\x01 \x01(\tR\x05token\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x12\"\n" +

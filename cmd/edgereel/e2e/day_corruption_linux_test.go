@@ -93,7 +93,7 @@ func (d *day) corruptKinds(node string, kinds []dataFileKind) {
 		d.awaitHealthy()
 		// A trust change made at this node must not spread a corrupt local record.
 		d.await("a token from "+node, func() error {
-			_, err := d.caller(node, d.file.OperatorToken).IssueToken(d.ctx, &edgereelv1.IssueTokenRequest{Holder: "auditor", Roles: []string{"auditor"}, TtlSeconds: 3600})
+			_, err := d.caller(node, d.file.OperatorToken).IssueToken(d.ctx, &edgereelv1.IssueTokenRequest{Holder: "auditor", Roles: []string{"auditor"}, TtlSeconds: 3600, AllBrands: true})
 			return err
 		})
 		d.awaitPlay()

@@ -75,8 +75,8 @@ func TestLong_Doctor(t *testing.T) {
 			h.ok(h.run("cluster", "revoke", "node", "us-1"))
 			h.ok(h.run("cluster", "login"))
 		}},
-		{"token ended", "^cluster file.*token_expired", token("--role", "auditor", "--for", "1s")},
-		{"token's role", "^cluster file.*wrong_role", token("--role", "studio")},
+		{"token ended", "^cluster file.*token_expired", token("--role", "auditor", "--all-brands", "--for", "1s")},
+		{"token's role", "^cluster file.*wrong_role", token("--role", "studio", "--all-studios")},
 		{"token revoked", "^cluster file.*token_revoked", func(h *hosts) {
 			h.ok(h.runAny("cluster", "login", h.ok(h.run("cluster", "token", "bob", "--role", "admin", "--login"))))
 			h.ok(h.runAny("cluster", "revoke", "holder", "acme", "--tenant", "cluster"))

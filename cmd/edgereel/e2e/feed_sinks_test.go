@@ -83,6 +83,9 @@ func newFeedSinks(h *hosts, databaseURL string, webhookKinds ...string) *feedSin
 
 // configure writes the service's settings for the current cluster, and issues its token.
 func (s *feedSinks) configure(tokenFlags ...string) {
+	if s.bin == program(s.t) { // releases up to v0.8.0 lack the flag
+		tokenFlags = append(tokenFlags, "--all-brands")
+	}
 	token := s.ok(s.run(append([]string{"cluster", "token", "analytics", "--role", "auditor"}, tokenFlags...)...))
 	s.must(os.WriteFile(filepath.Join(s.home, "analytics.token"), []byte(token), 0o600))
 	s.must(os.WriteFile(filepath.Join(s.home, "analytics.yaml"), fmt.Appendf(nil, `

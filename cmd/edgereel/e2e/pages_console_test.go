@@ -72,7 +72,7 @@ func TestLong_PagesBackOffice(t *testing.T) {
 		"AUDITOR":  "compliance --operator demo --role auditor",
 		"ZENITH":   "zenith --role operator",
 		"STUDIO":   "finance --studio edgereel --role studio",
-		"CLUSTER":  "regulator --role auditor",
+		"CLUSTER":  "regulator --role auditor --all-brands",
 	})
 	run(c.dev, "support.test.js", env...)
 

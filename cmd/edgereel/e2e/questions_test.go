@@ -142,7 +142,10 @@ var questionsV020 = []question{
 	{call: "LobbyService/GetModule", as: "player", body: `{"digest":"2cf24dba5fb0a30e26e83b2ac5b9e29e1b161e5c1fa7425e73043362938b9824"}`},
 
 	// Tokens, invitations and upgrades.
-	{call: "TrustService/IssueToken", body: `{"holder":"ann","roles":["auditor"],"ttl_seconds":3600,"person":"ben","reason":"test"}`, keep: map[string]string{"auditor": "answer.token"}},
+	{
+		call: "TrustService/IssueToken", body: `{"holder":"ann","roles":["auditor"],"ttl_seconds":3600,"person":"ben","reason":"test"}`, keep: map[string]string{"auditor": "answer.token"},
+		addedFields: `"all_brands":true`, // a mistyped brand must not get a token that reads every brand
+	},
 	{call: "TrustService/Login", as: "auditor", body: `{}`},
 	{call: "TrustService/GetTrust", as: "auditor", body: `{}`},
 	{call: "TrustService/Rotate", as: "auditor", body: `{"kind":"seeds"}`},

@@ -100,6 +100,9 @@ func talk(t *testing.T, bin string, questions []question) map[string]any {
 		for answers[name] != nil {
 			name += " again"
 		}
+		if q.addedFields != "" && bin == program(t) {
+			q.body = "{" + q.addedFields + "," + q.body[1:]
+		}
 		answers[name] = s.askAndKeep(q)
 	}
 	return answers

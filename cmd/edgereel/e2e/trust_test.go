@@ -87,7 +87,7 @@ func TestStaffTokens(t *testing.T) {
 	tier.CI(t)
 	t.Parallel()
 	h := startHosts(t)
-	h.ok(h.runAny("cluster", "login", h.ok(h.run("cluster", "token", "ann", "--role", "auditor", "--login", "--person", "Bob")), "--name", "audit"))
+	h.ok(h.runAny("cluster", "login", h.ok(h.run("cluster", "token", "ann", "--role", "auditor", "--all-brands", "--login", "--person", "Bob")), "--name", "audit"))
 	h.ok(h.runAny("cluster", "status"))
 	h.refused(h.runAny("cluster", "rotate", "seeds"), "wrong_role")
 	h.ok(h.runAny("cluster", "login", h.ok(h.run("cluster", "token", "bob", "--role", "admin,auditor", "--login"))))

@@ -58,7 +58,7 @@ func TestWrappedKeys(t *testing.T) {
 	const (
 		show  = "edgereel node wrap --config node.yaml\n"
 		token = `"$V" token create -policy=node -field=token >"$SAFE/token"` + "\n"
-		read  = "edgereel cluster token ann --role auditor --config node.yaml\n"
+		read  = "edgereel cluster token ann --role auditor --all-brands --config node.yaml\n"
 	)
 	sh := func(code int, want, script string) string {
 		t.Helper()

@@ -7,15 +7,20 @@ import (
 	"strings"
 	"time"
 
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/token"
 )
 
 // NewClaims returns the claims of a new token that is not personal. isBrand and isStudio say
 // what the holder's name stands for. A token in a brand's name is limited to the brand, unless
-// it is an administrator's or has only the studio role.
-func NewClaims(holder string, roles []string, isBrand, isStudio bool) (token.Claims, error) {
+// it is an administrator's or has only the studio role. A name that is not known, and so may be
+// mistyped, gets a wider scope only if the request asks for that.
+func NewClaims(req *edgereelv1.IssueTokenRequest, isBrand, isStudio bool) (token.Claims, error) {
+	holder, roles := req.GetHolder(), req.GetRoles()
 	c := token.Claims{Operator: holder, Roles: slices.Compact(slices.Sorted(slices.Values(roles)))}
 	known, admin := append(token.BrandRoles(), token.RoleAdmin, token.RoleStudio), c.HasRole(token.RoleAdmin)
+	readsAllBrands := !admin && !isBrand && c.HasRole(token.RoleAuditor)
+	pushesForAllStudios := !isStudio && slices.Equal(c.Roles, []string{token.RoleStudio})
 	switch {
 	case len(roles) == 0 || slices.ContainsFunc(roles, func(r string) bool { return !slices.Contains(known, r) }):
 		return c, fmt.Errorf("roles must be one or more of %s", strings.Join(known, ", "))
@@ -25,6 +30,12 @@ func NewClaims(holder string, roles []string, isBrand, isStudio bool) (token.Cla
 		return c, fmt.Errorf("there is no operator %q: correct the id, or add it with `edgereel operator create`; for one of its staff, pass --operator", holder)
 	case !admin && (isBrand || isStudio) && c.HasRole(token.RoleStudio) && len(c.Roles) > 1:
 		return c, errors.New("a studio's token can have no other role: issue two tokens")
+	case readsAllBrands && !req.GetAllBrands():
+		return c, fmt.Errorf("there is no operator %q: correct the id; for one brand's auditor, pass --operator, and to read every brand, --all-brands (all_brands)", holder)
+	case pushesForAllStudios && !req.GetAllStudios():
+		return c, fmt.Errorf("there is no studio %q: correct the name; for one studio's staff, pass --studio, and to push for every studio, --all-studios (all_studios)", holder)
+	case req.GetAllBrands() && isBrand && !admin, req.GetAllStudios() && isStudio && !admin:
+		return c, fmt.Errorf("a token in the name of %q is limited to that brand or studio: choose another name", holder)
 	}
 	c.Limited = isBrand && !admin && !c.HasRole(token.RoleStudio) && !slices.Equal(c.Roles, []string{token.RoleOperator})
 	return c, nil

@@ -134,7 +134,7 @@ export interface NodeDigests { binary: string; settings: string; measuredAtMs: s
 export interface MeshLink { peer: string; roundTripUs: number; sentPackets: string; lostPackets: string; sentBytesPerSecond: string; lossy: boolean }
 export interface AreaShards { area: string; shards: number[] }
 export interface PlayerDirectory { shards: number[]; brands: string[] }
-export interface StatusResponse { cluster: string; node: string; region: string; version: string; members: Member[]; shards: ShardStatus[]; modules: ModuleStatus[]; registry: RegistryStatus; held: boolean; shardIds: number[]; revokedNodes: string[]; metrics: string; approvals: string; notReady: string[]; digests: NodeDigests; links: MeshLink[]; versionFromSource: boolean; drawAlgorithm: number; capRule: number; laterCapRule: number; browserUrl: string; areas: AreaShards[]; directories: PlayerDirectory[] }
+export interface StatusResponse { cluster: string; node: string; region: string; version: string; members: Member[]; shards: ShardStatus[]; modules: ModuleStatus[]; registry: RegistryStatus; held: boolean; shardIds: number[]; revokedNodes: string[]; metrics: string; approvals: string; approvalsUnchosen: boolean; notReady: string[]; digests: NodeDigests; links: MeshLink[]; versionFromSource: boolean; drawAlgorithm: number; capRule: number; laterCapRule: number; browserUrl: string; areas: AreaShards[]; directories: PlayerDirectory[] }
 export interface GetRetentionRequest {  }
 export interface RetentionApproval { person: string; expiresAtMs: string }
 export interface LegalHold { name: string; operator: string; wallet: string; fromMs: string; reason: string; person: string; placedAtMs: string; release: RetentionApproval }

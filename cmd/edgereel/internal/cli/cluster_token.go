@@ -22,13 +22,15 @@ import (
 type clusterToken struct {
 	Holder string `arg:"" help:"Holder of the token: a person, a studio, or an operator id."`
 	trustFlags
-	Operator string        `help:"Issue a personal token that is limited to this operator." placeholder:"ID" xor:"tenant"`
-	Studio   string        `help:"Issue a personal token that is limited to this studio." placeholder:"NAME" xor:"tenant"`
-	Config   string        `help:"Sign offline with the keys of the voter that has this configuration." placeholder:"FILE" type:"path" xor:"online"`
-	Login    bool          `help:"Print a token for edgereel cluster login. The console accepts it too." xor:"online,out"`
-	Role     []string      `help:"Roles to grant, from the lists above." required:"" enum:"operator,auditor,admin,studio,support,read-players,protection,payments,promotions,player-tokens,reports,settings,access-policy,staff-tokens" placeholder:"ROLE"`
-	For      time.Duration `help:"Validity period of the token (default 90 days)." placeholder:"DURATION"`
-	Into     string        `help:"Write the token to this cluster file instead of printing it." placeholder:"FILE" type:"path" xor:"out"`
+	Operator   *string       `help:"Issue a personal token that is limited to this operator." placeholder:"ID" xor:"tenant"`
+	Studio     *string       `help:"Issue a personal token that is limited to this studio." placeholder:"NAME" xor:"tenant"`
+	AllBrands  bool          `help:"Let an auditor whose name is no brand's read every brand." xor:"tenant"`
+	AllStudios bool          `help:"Let a holder that is no studio, such as a build server, push for every studio." xor:"tenant"`
+	Config     string        `help:"Sign offline with the keys of the voter that has this configuration." placeholder:"FILE" type:"path" xor:"online"`
+	Login      bool          `help:"Print a token for edgereel cluster login. The console accepts it too." xor:"online,out"`
+	Role       []string      `help:"Roles to grant, from the lists above." required:"" enum:"operator,auditor,admin,studio,support,read-players,protection,payments,promotions,player-tokens,reports,settings,access-policy,staff-tokens" placeholder:"ROLE"`
+	For        time.Duration `help:"Validity period of the token (default 90 days)." placeholder:"DURATION"`
+	Into       string        `help:"Write the token to this cluster file instead of printing it." placeholder:"FILE" type:"path" xor:"out"`
 }
 
 // tokenReport is the --json output of cluster issue-token.
@@ -49,7 +51,7 @@ func (*clusterToken) Help() string {
 
   operator  every permission below except staff-tokens
   support   read-players and protection
-  auditor   every journal, and the state of the cluster
+  auditor   a brand's records, or every journal and the state of the cluster
   admin     nodes, games and studios' keys
   studio    pushing and reading the studio's own releases
 
@@ -67,7 +69,8 @@ A brand's token can also have single permissions as its roles:
 
 A token in a brand's name is limited to that brand, unless it has the admin role.
 With --operator or --studio, the token is personal: its holder is OPERATOR/NAME or
-STUDIO/NAME, and its roles apply only there.
+STUDIO/NAME, and its roles apply only there. An auditor's or a studio's token in any
+other name needs --all-brands or --all-studios, unless it has the admin role.
 
 Anyone who has the token has this access until it expires or is revoked, so treat it
 like a password. Issuing a token requires the role admin or staff-tokens, and is logged.
@@ -78,7 +81,7 @@ Exit codes: 0 issued, 1 rejected, 2 usage.
 Examples:
   edgereel cluster issue-token acme --role operator
   edgereel cluster issue-token carla --operator acme --role support --login
-  edgereel cluster issue-token ann --role auditor --for 8h --login
+  edgereel cluster issue-token ann --role auditor --all-brands --for 8h --login
   edgereel cluster issue-token acme --role operator,auditor,admin,studio --config node.yaml --into prod/cluster.json`
 }
 
@@ -89,11 +92,14 @@ func (c *clusterToken) Run(ctx context.Context, std *streams) error {
 		return err
 	}
 	report := tokenReport{Schema: 1, Holder: c.Holder, Roles: c.Role, ExpiresAtMS: time.Now().Add(life).UnixMilli()}
-	if tenant := cmp.Or(c.Operator, c.Studio); tenant != "" {
+	if tenant := cmp.Or(c.Operator, c.Studio); tenant != nil {
+		if *tenant == "" {
+			return usage("--operator or --studio is empty: name the brand or the studio to which the token is limited")
+		}
 		if c.Config != "" {
 			return usage("a personal token cannot be signed offline: leave out --config")
 		}
-		report.Holder = tenant + "/" + c.Holder
+		report.Holder = *tenant + "/" + c.Holder
 	}
 	if c.Config != "" {
 		err = c.sign(&report, life)
@@ -139,14 +145,23 @@ func (c *clusterToken) ask(ctx context.Context, h *admin.Client, report *tokenRe
 }
 
 func (c *clusterToken) issue(ctx context.Context, h *admin.Client, ttlSeconds uint32) (*edgereelv1.IssueTokenResponse, error) {
-	if c.Operator == "" && c.Studio == "" {
-		return admin.Ask(ctx, h, (*client.NodeCaller).IssueToken, &edgereelv1.IssueTokenRequest{
-			Holder: c.Holder, Roles: c.Role, TtlSeconds: ttlSeconds, Person: c.Person, Reason: c.Reason,
-		})
+	req := &edgereelv1.IssuePersonalTokenRequest{Subject: c.Holder, Roles: c.Role, TtlSeconds: ttlSeconds, Person: c.Person, Reason: c.Reason}
+	switch {
+	case c.Operator != nil:
+		req.Operator = *c.Operator
+	case c.Studio != nil:
+		req.Studio = *c.Studio
+	default:
+		return admin.Ask(ctx, h, (*client.NodeCaller).IssueToken, c.sharedRequest(ttlSeconds))
 	}
-	return admin.Ask(ctx, h, (*client.NodeCaller).IssuePersonalToken, &edgereelv1.IssuePersonalTokenRequest{
-		Subject: c.Holder, Operator: c.Operator, Studio: c.Studio, Roles: c.Role, TtlSeconds: ttlSeconds, Person: c.Person, Reason: c.Reason,
-	})
+	return admin.Ask(ctx, h, (*client.NodeCaller).IssuePersonalToken, req)
+}
+
+// sharedRequest describes a token that is not personal.
+func (c *clusterToken) sharedRequest(ttlSeconds uint32) *edgereelv1.IssueTokenRequest {
+	return &edgereelv1.IssueTokenRequest{
+		Holder: c.Holder, Roles: c.Role, TtlSeconds: ttlSeconds, Person: c.Person, Reason: c.Reason, AllBrands: c.AllBrands, AllStudios: c.AllStudios,
+	}
 }
 
 func (c *clusterToken) sign(report *tokenReport, life time.Duration) error {
@@ -158,9 +173,9 @@ func (c *clusterToken) sign(report *tokenReport, life time.Duration) error {
 	if !isBrand && (slices.Contains(c.Role, gateway.RoleOperator) || keystore.HasNarrowRole(c.Role)) {
 		return fmt.Errorf("%s has no operator %q: correct the id, or leave out --config if `edgereel operator create` added it", c.Config, c.Holder)
 	}
-	claims, err := keystore.NewClaims(c.Holder, c.Role, isBrand, false)
+	claims, err := keystore.NewClaims(c.sharedRequest(0), isBrand, false)
 	if err != nil {
-		return err
+		return fmt.Errorf("with --config, only the operators of that file are known, and no studios: %w", err)
 	}
 	keys, err := keystore.Open(&cfg, time.Now, nil)
 	if err != nil {

@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"fmt"
+	"io"
 	"strings"
 	"text/tabwriter"
 	"time"
@@ -52,13 +53,21 @@ func (f *freeRoundsGrant) Run(ctx context.Context, std *streams) error {
 	if err != nil {
 		return err
 	}
-	return f.run(ctx, std, progressWords{"granting", "granted", "players"}, func(o *client.Operator, to recipientReport) (recipientReport, error) {
+	return f.run(ctx, std, progressWords{"granting", "granted", "players"}, f, func(o *client.Operator, to recipientReport) (recipientReport, error) {
 		res, err := o.GrantFreeRounds(ctx, &edgereelv1.GrantFreeRoundsRequest{
 			Wallet: to.Wallet, Player: to.Player, Currency: f.Currency, GrantId: f.ID, Reason: f.Reason,
 			Games: f.Game, Rounds: f.Rounds, StakeMinor: f.Stake, ExpiresAtMs: expiresAtMS, MaxWinMinor: f.MaxWin,
 		})
 		return recipientReport{Player: to.Player, Wallet: res.GetWallet(), Rounds: f.Rounds, Repeat: res.GetRepeat()}, err
 	})
+}
+
+func (f *freeRoundsGrant) printTerms(out io.Writer, money func(minor int64) string) {
+	wins := "there is no maximum win"
+	if f.MaxWin != 0 {
+		wins = "a player can win at most " + money(f.MaxWin)
+	}
+	fmt.Fprintf(out, "The stake of each round is %s, and %s.\n", money(f.Stake), wins)
 }
 
 type freeRoundsCancel struct{ campaignFlags }
@@ -73,7 +82,7 @@ finish an open round. Running the same command again is safe.` + campaignExits +
 
 // Run sends the cancellations.
 func (f *freeRoundsCancel) Run(ctx context.Context, std *streams) error {
-	return f.run(ctx, std, progressWords{"cancelling", "cancelled", "players"}, func(o *client.Operator, to recipientReport) (recipientReport, error) {
+	return f.run(ctx, std, progressWords{"cancelling", "cancelled", "players"}, nil, func(o *client.Operator, to recipientReport) (recipientReport, error) {
 		res, err := o.CancelFreeRounds(ctx, &edgereelv1.CancelFreeRoundsRequest{
 			Wallet: to.Wallet, Player: to.Player, Currency: f.Currency, GrantId: f.ID, Reason: f.Reason,
 		})

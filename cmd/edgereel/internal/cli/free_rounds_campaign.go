@@ -44,7 +44,8 @@ type recipientReport struct {
 // campaignCall grants or cancels for one recipient.
 type campaignCall func(*client.Operator, recipientReport) (recipientReport, error)
 
-func (f *campaignFlags) run(ctx context.Context, std *streams, words progressWords, call campaignCall) (err error) {
+// run makes the call for each recipient. grant is nil for a cancellation.
+func (f *campaignFlags) run(ctx context.Context, std *streams, words progressWords, grant *freeRoundsGrant, call campaignCall) (err error) {
 	if (f.Wallet == "") == (f.Players == "") {
 		return usage("pass either a wallet or --players")
 	}
@@ -86,6 +87,9 @@ func (f *campaignFlags) run(ctx context.Context, std *streams, words progressWor
 	if f.JSON {
 		err = printJSON(std.out, report)
 	} else {
+		if grant != nil {
+			grant.printTerms(std.out, amountsIn(ctx, c.Operator(file.OperatorToken), f.Currency))
+		}
 		err = report.print(std.out, words.did)
 		report.printResent(std.err)
 	}

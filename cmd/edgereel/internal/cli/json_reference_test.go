@@ -25,7 +25,7 @@ Each heading names a command or a format. The fields of a nested object are inde
 | 0 | Success. |
 | 1 | Failure. Standard error states the effect, then the cause, then what to do. |
 | 2 | Usage error. Nothing was done. |
-| 10 | A check ran and its result is negative, for example when ` + "`ok`" + ` is false. |
+| 10 | A check ran and its result is negative, for example when ` + "`ok`" + ` is false. Or a protection is stored, but has not reached everybody. |
 | 11 | ` + "`studio check`, `round verify`, `ledger verify`, `ledger watch`" + `: the check found no error, but is inconclusive. |
 | 12 | ` + "`round verify`, `studio replay`" + `: the round cannot be verified yet, because its seed is still sealed. |
 

@@ -29,7 +29,8 @@ a hold covers can be erased. --reason is required, and goes into the audit log.
 
 The output lists the shards in which some of the held time has been pruned already.
 
-Exit codes: 0 placed, 1 rejected or timed out (run it again), 2 usage.
+Exit codes: 0 placed, 10 placed but some history since --from is gone, 1 rejected or timed
+out (run it again), 2 usage.
 
 Examples:
   edgereel ledger retention hold case-17 --wallet "$WALLET" --reason "court order"
@@ -71,11 +72,15 @@ func (c *retentionHold) Run(ctx context.Context, std *streams) (err error) {
 		}
 		report := placedHoldReport{1, c.Name, newShardRetentionReports(res.GetTooLate())}
 		if c.JSON {
-			return printJSON(std.out, report)
+			err = printJSON(std.out, report)
+		} else {
+			_, err = fmt.Fprintf(std.out, "The hold %s is in effect for %s.\n", c.Name, scope)
+			for _, s := range report.TooLate {
+				fmt.Fprintf(std.out, "Shard %d had already pruned its history before %s.\n", s.Shard, clockTime(s.BeginsMS))
+			}
 		}
-		_, err = fmt.Fprintf(std.out, "The hold %s is in effect for %s.\n", c.Name, scope)
-		for _, s := range report.TooLate {
-			fmt.Fprintf(std.out, "Shard %d had already pruned its history before %s.\n", s.Shard, clockTime(s.BeginsMS))
+		if err == nil && c.From != "" && len(report.TooLate) > 0 {
+			return errVerdict
 		}
 		return err
 	})

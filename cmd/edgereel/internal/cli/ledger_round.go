@@ -118,7 +118,7 @@ func printRound(out io.Writer, r *record.Round) error {
 	if r.SeedDiscarded {
 		seed = "sealed since the cluster was restored or recovered: see edgereel round reveal --help"
 	}
-	fmt.Fprintf(out, "round        %s of session %s, game %s\nmodule       %s\nmode         %s, stake %d\ncommitment   %s\nclient seed  %q\nseed         %s\n",
+	fmt.Fprintf(out, "round        %s of session %s, game %s\nmodule       %s\nmode         %s, stake %d (amounts are in minor units)\ncommitment   %s\nclient seed  %q\nseed         %s\n",
 		r.Round, r.Session, r.Game, r.ModuleDigest, r.Mode, r.StakeMinor, r.Commitment, r.ClientSeed, seed)
 	order := fmt.Sprintf("committed at sequence %d, before the session opened at %d", r.CommittedSeq, r.OpenedSeq)
 	if err := r.SeedFirst(); err != nil {

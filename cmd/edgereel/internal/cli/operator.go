@@ -208,6 +208,11 @@ func (r reachFlags) setBrand(ctx context.Context, std *streams, req *edgereelv1.
 		return err
 	}
 	_, err = fmt.Fprintf(std.out, "%s %s in %d shards\n", done, report.Operator, report.Shards)
+	for _, c := range res.GetBrand().GetCurrencies() {
+		if len(req.GetCurrencies()) > 0 && c.GetCurrency() == req.GetCurrencies()[0].GetCurrency() {
+			fmt.Fprintf(std.out, "stakes are %s to %s\n", amount(c.GetMinStakeMinor(), c.GetExponent(), c.GetCurrency()), amount(c.GetMaxStakeMinor(), c.GetExponent(), c.GetCurrency()))
+		}
+	}
 	return err
 }
 

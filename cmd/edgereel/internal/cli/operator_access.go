@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/internal/casino/signing"
 )
 
@@ -89,7 +90,7 @@ func (o *operatorAccess) Run(ctx context.Context, std *streams) error {
 	if o.JSON {
 		return printJSON(std.out, newAccessReport(res))
 	}
-	return newAccessReport(res).write(std.out)
+	return newAccessReport(res).write(ctx, operator, std.out)
 }
 
 // request returns nil if no flag asks for a change.
@@ -156,7 +157,7 @@ func newAccessReport(res *edgereelv1.UpdateAccessResponse) accessReport {
 	return r
 }
 
-func (r accessReport) write(out io.Writer) error {
+func (r accessReport) write(ctx context.Context, o *client.Operator, out io.Writer) error {
 	signatures := "optional"
 	if r.RequireSignatures {
 		signatures = "required"
@@ -166,7 +167,7 @@ func (r accessReport) write(out io.Writer) error {
 		text += fmt.Sprintf("key         %s (added %s)\n", k.KeyID, timeOf(k.AddedAtMS))
 	}
 	for _, c := range r.UnsignedGrants {
-		text += fmt.Sprintf("grants      unsigned up to %d minor units of %s in 24 hours", c.DailyStakesMinor, c.Currency)
+		text += fmt.Sprintf("grants      unsigned up to %s in 24 hours", amountsIn(ctx, o, c.Currency)(c.DailyStakesMinor))
 		if !r.RequireSignatures {
 			text += " (not enforced while signatures are optional)"
 		}

@@ -103,8 +103,11 @@ node. Their tokens are revoked and their sessions are closed. An open round keep
 its money on hold until it is settled with "edgereel round resolve". You can still
 pay out the player's balance.
 
-Exit codes: 0 blocked in all wallets, 1 rejected or incomplete (run it again), 2
-usage.
+A player without a wallet needs --allow-unknown-player, because the id may be mistyped.
+Without it, a self-exclusion is still stored, but the command does not succeed.
+
+Exit codes: 0 blocked in all wallets, 10 stored but the player has no wallet, 1 rejected
+or incomplete (run it again), 2 usage.
 
 Examples:
   edgereel player block anna --person ben --reason "case 812" --self-exclusion --until 2035-01-01
@@ -141,7 +144,7 @@ func (p *playerBlock) Run(ctx context.Context, std *streams) error {
 	if err != nil {
 		return err
 	}
-	return p.submit(ctx, std, func(o *client.Operator) (blockResponse, error) {
+	return p.submit(ctx, std, !p.AllowUnknownPlayer, func(o *client.Operator) (blockResponse, error) {
 		return o.BlockPlayer(ctx, &edgereelv1.BlockPlayerRequest{
 			Player: p.Player, Key: p.Key, Person: p.Person, Reason: p.Reason, AllowDeposits: p.AllowDeposits, FreezeMoney: p.FreezeMoney,
 			BlockId: p.ID, UntilMs: untilMS, SelfExclusion: p.SelfExclusion, AllowUnknownPlayer: p.AllowUnknownPlayer,
@@ -151,13 +154,13 @@ func (p *playerBlock) Run(ctx context.Context, std *streams) error {
 
 // Run unblocks the player.
 func (p *playerUnblock) Run(ctx context.Context, std *streams) error {
-	return p.submit(ctx, std, func(o *client.Operator) (blockResponse, error) {
+	return p.submit(ctx, std, false, func(o *client.Operator) (blockResponse, error) {
 		return o.UnblockPlayer(ctx, &edgereelv1.UnblockPlayerRequest{Player: p.Player, Key: p.Key, Person: p.Person, Reason: p.Reason, BlockId: p.ID})
 	})
 }
 
 // submit validates the flags, calls send, and prints the player's wallets.
-func (o *orderFlags) submit(ctx context.Context, std *streams, send func(*client.Operator) (blockResponse, error)) error {
+func (o *orderFlags) submit(ctx context.Context, std *streams, needsWallet bool, send func(*client.Operator) (blockResponse, error)) error {
 	if err := o.check(); err != nil {
 		return err
 	}
@@ -172,9 +175,14 @@ func (o *orderFlags) submit(ctx context.Context, std *streams, send func(*client
 	}
 	report := newPlayerReport(o.Player, res.GetWallets(), res.GetBlocks()...)
 	if o.JSON {
-		return printJSON(std.out, report)
+		err = printJSON(std.out, report)
+	} else {
+		err = report.print(std.out)
 	}
-	return report.print(std.out)
+	if err == nil && needsWallet && len(report.Wallets) == 0 {
+		return reachedNobody(ctx, std.err, file, c, o.Player, "The block is stored for that id, but has stopped nobody.")
+	}
+	return err
 }
 
 func newPlayerReport(player string, wallets []*edgereelv1.BlockedWallet, blocks ...*edgereelv1.BlockRecord) *playerReport {

@@ -14,6 +14,7 @@ type playerErase struct {
 	reachFlags
 	Player string `arg:"" help:"Player id, as passed to OpenWallet."`
 	approverFlags
+	AllowUnknownPlayer bool `help:"Accept a player who has no wallet, or who was erased before."`
 }
 
 // Help is shown by --help.
@@ -27,8 +28,8 @@ It needs a second approver. It is refused while a wallet has a balance, a debt, 
 round, free rounds or an item in its outbox, or is under a legal hold. Running it again
 is safe.
 
-Exit codes: 0 no wallet is linked to the player id any more, 1 rejected or incomplete
-(run it again), 2 usage.
+Exit codes: 0 erased, 10 the player has no wallet (the id is wrong, or was erased before),
+1 rejected or incomplete (run it again), 2 usage.
 
 Examples:
   edgereel player erase anna --approver ben
@@ -67,14 +68,19 @@ func (p *playerErase) Run(ctx context.Context, std *streams) error {
 		report.Remains = append(report.Remains, remainderReport{r.GetKind(), r.GetDescription(), r.GetUntilMs()})
 	}
 	if p.JSON {
-		return printJSON(std.out, report)
+		err = printJSON(std.out, report)
+	} else {
+		err = report.print(std.out)
 	}
-	return report.print(std.out)
+	if err == nil && !p.AllowUnknownPlayer && len(report.Wallets) == 0 {
+		return reachedNobody(ctx, std.err, file, c, p.Player, "Either the player was erased before, or nobody has been erased.")
+	}
+	return err
 }
 
 func (r *eraseReport) print(out io.Writer) error {
 	if len(r.Wallets) == 0 {
-		fmt.Fprintf(out, "No wallet is linked to %s. If the player was not erased before, check the player id.\n", printable(r.Player))
+		fmt.Fprintf(out, "No wallet is linked to %s.\n", printable(r.Player))
 	} else {
 		fmt.Fprintf(out, "Erased %s, and closed %s.\n", printable(r.Player), strings.Join(r.Wallets, ", "))
 	}

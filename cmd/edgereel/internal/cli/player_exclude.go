@@ -21,22 +21,24 @@ type playerExclude struct {
 	DryRun  bool   `help:"Only compare the list with the players who have a wallet."`
 	Yes     bool   `help:"Do not ask for confirmation on a terminal."`
 
-	AllowSimilar bool `help:"Succeed although some ids resemble those of other players, who stay free to play."`
+	AllowUnknownPlayer bool `help:"Succeed although some ids have no wallet, as in a national register."`
+	AllowSimilar       bool `help:"Succeed although some ids resemble those of other players, who stay free to play."`
 }
 
 // Help is shown by --help.
 func (*playerExclude) Help() string {
-	return `Nobody can lift these self-exclusions early. The players need no wallets. The command
+	return `Nobody can lift these self-exclusions early. Every id is excluded as written. The command
 names the ids that a spreadsheet has probably changed, and those that it cannot check
-because they have no wallet. Repeat it daily with --dry-run to check those later. Loading
-a list again is safe: it can extend a term, but never shortens one.
+because they have no wallet. It succeeds with the latter only with --allow-unknown-player;
+repeat it daily with --dry-run to check them later. Loading a list again is safe: it can
+extend a term, but never shortens one.
 
-Exit codes: 0 all excluded, 10 some ids were probably changed (the others are excluded),
+Exit codes: 0 all excluded, 10 excluded but some ids have no wallet or were probably changed,
 11 excluded but not compared, 1 rejected or incomplete (run it again), 2 usage.
 
 Examples:
   edgereel player import-exclusions list.txt --until 2035-01-01 --person ben --reason "register" --dry-run
-  edgereel player import-exclusions list.txt --until 2035-01-01 --person ben --reason "register"`
+  edgereel player import-exclusions list.txt --until 2035-01-01 --person ben --reason "register" --allow-unknown-player`
 }
 
 // Run excludes the listed players.
@@ -80,7 +82,15 @@ func (p *playerExclude) Run(ctx context.Context, std *streams) error {
 	if err != nil {
 		return err
 	}
-	return list.verdict(p.AllowSimilar)
+	if err := list.verdict(p.AllowSimilar); err != nil {
+		return err
+	}
+	if mayBeUnknown := p.AllowUnknownPlayer || p.AllowSimilar; report.WithoutWallet > 0 && !mayBeUnknown {
+		fmt.Fprintf(std.err, "%d of the ids have no wallet in the cluster of %s, so their exclusions stop nobody yet.\n"+
+			"Check the cluster and the ids. If the list includes people who have never played here, pass --allow-unknown-player.\n", report.WithoutWallet, file.Path)
+		return errVerdict
+	}
+	return nil
 }
 
 // confirmExclusion asks for the number of players, which a wrong file is unlikely to share.

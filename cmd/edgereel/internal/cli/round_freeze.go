@@ -59,8 +59,8 @@ func (r *roundFreeze) Run(ctx context.Context, std *streams) error {
 	if r.JSON {
 		return printJSON(std.out, report)
 	}
-	_, err = fmt.Fprintf(std.out, "round %s is frozen and holds %d (minor units) until two approvers resolve it (shard %d, sequence %d)\n",
-		report.Round, report.HeldMinor, report.Shard, report.ShardSeq)
+	_, err = fmt.Fprintf(std.out, "round %s is frozen and holds %s until two approvers resolve it (shard %d, sequence %d)\n",
+		report.Round, amountsOfWallet(ctx, c.Operator(file.OperatorToken), wallet)(report.HeldMinor), report.Shard, report.ShardSeq)
 	return err
 }
 

@@ -93,7 +93,7 @@ func (r *roundResolve) Run(ctx context.Context, std *streams) error {
 	}
 	state := "waits for a second approver to request the same resolution"
 	if report.Resolved {
-		state = fmt.Sprintf("is settled, and the balance is %d (minor units)", report.BalanceMinor)
+		state = "is settled, and the balance is " + amountsOfWallet(ctx, c.Operator(file.OperatorToken), req.GetWallet())(report.BalanceMinor)
 	}
 	_, err = fmt.Fprintf(std.out, "%s asked for %s: round %s %s (shard %d, sequence %d)\n",
 		report.Person, report.As, report.Round, state, report.Shard, report.ShardSeq)

@@ -85,6 +85,9 @@ func (w *walletApprove) Run(ctx context.Context, std *streams) error {
 	if w.JSON {
 		return printJSON(std.out, approvalReport{1, res.GetApproval(), res.GetExpiresAtMs()})
 	}
+	if w.Amount != 0 {
+		fmt.Fprintf(std.err, "You have approved %s for %s.\n", amountsIn(ctx, c.Operator(file.OperatorToken), w.Currency)(w.Amount), printable(w.Transaction))
+	}
 	_, err = fmt.Fprintln(std.out, res.GetApproval())
 	return err
 }

@@ -93,7 +93,7 @@ it will be rejected when it does.` + cashExits +
 
 // Run sends the deposit.
 func (w *walletDeposit) Run(ctx context.Context, std *streams) error {
-	return w.book(ctx, std, func(o *client.Operator) (*edgereelv1.CashResponse, error) {
+	return w.book(ctx, std, &w.sumFlags, func(o *client.Operator) (*edgereelv1.CashResponse, error) {
 		return o.Deposit(ctx, &edgereelv1.DepositRequest{
 			Wallet: w.Wallet, TransactionId: w.Transaction, AmountMinor: w.Amount, Currency: w.Currency, Reason: w.Reason,
 		})
@@ -102,7 +102,7 @@ func (w *walletDeposit) Run(ctx context.Context, std *streams) error {
 
 // Run sends the withdrawal.
 func (w *walletWithdraw) Run(ctx context.Context, std *streams) error {
-	return w.book(ctx, std, func(o *client.Operator) (*edgereelv1.CashResponse, error) {
+	return w.book(ctx, std, &w.sumFlags, func(o *client.Operator) (*edgereelv1.CashResponse, error) {
 		return o.Withdraw(ctx, &edgereelv1.WithdrawRequest{
 			Wallet: w.Wallet, TransactionId: w.Transaction, AmountMinor: w.Amount, Currency: w.Currency, Reason: w.Reason, Approver: w.Approver, Approval: w.Approval,
 		})
@@ -111,14 +111,15 @@ func (w *walletWithdraw) Run(ctx context.Context, std *streams) error {
 
 // Run sends the reversal.
 func (w *walletReverse) Run(ctx context.Context, std *streams) error {
-	return w.book(ctx, std, func(o *client.Operator) (*edgereelv1.CashResponse, error) {
+	return w.book(ctx, std, nil, func(o *client.Operator) (*edgereelv1.CashResponse, error) {
 		return o.Reverse(ctx, &edgereelv1.ReverseRequest{
 			Wallet: w.Wallet, TransactionId: w.Transaction, OriginalTransactionId: w.Original, Reason: w.Reason, Approver: w.Approver, Approval: w.Approval,
 		})
 	})
 }
 
-func (c *cashFlags) book(ctx context.Context, std *streams, send func(*client.Operator) (*edgereelv1.CashResponse, error)) error {
+// book sends a payment and prints its result. sum is nil for a reversal.
+func (c *cashFlags) book(ctx context.Context, std *streams, sum *sumFlags, send func(*client.Operator) (*edgereelv1.CashResponse, error)) error {
 	if strings.TrimSpace(c.Transaction) == "" || strings.TrimSpace(c.Reason) == "" {
 		return usage("--transaction and --reason must not be empty")
 	}
@@ -137,18 +138,26 @@ func (c *cashFlags) book(ctx context.Context, std *streams, send func(*client.Op
 	if c.JSON {
 		return printJSON(std.out, report)
 	}
-	text := fmt.Sprintf("%s is in the ledger, the balance is %d (minor units)", report.Transaction, report.BalanceNowMinor)
-	if report.Repeat && !hasRetried(operator) {
-		text = fmt.Sprintf("%s was in the ledger already: the balance was %d after it and is %d now (minor units)", report.Transaction, report.BalanceMinor, report.BalanceNowMinor)
+	retried, moved := hasRetried(operator), ""
+	var money func(int64) string
+	if sum == nil {
+		money = amountsOfWallet(ctx, operator, c.Wallet)
+	} else {
+		money = amountsIn(ctx, operator, sum.Currency)
+		moved = "the amount is " + money(sum.Amount) + ", and "
+	}
+	text := fmt.Sprintf("%s is in the ledger: %sthe balance is %s", report.Transaction, moved, money(report.BalanceNowMinor))
+	if report.Repeat && !retried {
+		text = fmt.Sprintf("%s was in the ledger already: %sthe balance was %s after it and is %s now", report.Transaction, moved, money(report.BalanceMinor), money(report.BalanceNowMinor))
 	}
 	switch {
 	case report.Tombstone:
 		text += "; the original never arrived and will be refused"
 	case report.ShortfallMinor != 0:
-		text += fmt.Sprintf("; %d were spent already and are owed", report.ShortfallMinor)
+		text += fmt.Sprintf("; %s was spent already and is owed", money(report.ShortfallMinor))
 	}
 	_, err = fmt.Fprintln(std.out, text)
-	if report.Repeat && hasRetried(operator) {
+	if report.Repeat && retried {
 		fmt.Fprintln(std.err, "note: the request had to be resent, so an earlier run may have booked it; it was not booked twice")
 	}
 	return err

@@ -25,7 +25,7 @@ chargeback with wallet reverse.` + cashExits +
 
 // Run sends the chargeback.
 func (w *walletChargeback) Run(ctx context.Context, std *streams) error {
-	return w.book(ctx, std, func(o *client.Operator) (*edgereelv1.CashResponse, error) {
+	return w.book(ctx, std, &w.sumFlags, func(o *client.Operator) (*edgereelv1.CashResponse, error) {
 		return o.Chargeback(ctx, &edgereelv1.ChargebackRequest{
 			Wallet: w.Wallet, TransactionId: w.Transaction, AmountMinor: w.Amount, Currency: w.Currency, OriginalTransactionId: w.Original,
 			Reason: w.Reason, Approver: w.Approver, Approval: w.Approval,

@@ -26,7 +26,7 @@ debt. Only another correction undoes it.` + cashExits +
 
 // Run sends the correction.
 func (w *walletCorrect) Run(ctx context.Context, std *streams) error {
-	return w.book(ctx, std, func(o *client.Operator) (*edgereelv1.CashResponse, error) {
+	return w.book(ctx, std, &sumFlags{w.Amount, w.Currency}, func(o *client.Operator) (*edgereelv1.CashResponse, error) {
 		return o.Correct(ctx, &edgereelv1.CorrectRequest{
 			Wallet: w.Wallet, TransactionId: w.Transaction, AmountMinor: w.Amount, Currency: w.Currency, Reason: w.Reason, Approver: w.Approver, Approval: w.Approval,
 		})

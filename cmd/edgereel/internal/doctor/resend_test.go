@@ -17,7 +17,7 @@ func TestCommands_DoNotCallTheirOwnRetryOld(t *testing.T) {
 		c.want(0, "", "cluster activate") // free rounds need a newer ledger version
 		common := " --reason test " + c.wallets[0]
 		tests := []struct{ command, first, second string }{
-			{"wallet deposit --amount 100 --transaction new", "new is in the ledger, the balance is 100", "new was in the ledger already"},
+			{"wallet deposit --amount 100 --transaction new", "new is in the ledger: the amount is 1.00 EUR, and the balance is ", "new was in the ledger already"},
 			{
 				"wallet free-rounds grant --id new --rounds 3 --stake 100 --game harbor-lines --expires " + time.Now().AddDate(0, 1, 0).Format(time.DateOnly),
 				"3 rounds granted (wallets: 1 now, 0 earlier", "0 now, 1 earlier",

@@ -107,7 +107,7 @@ func measureBulkCommands(t *testing.T, seed uint64, count int, floorPerSecond fl
 	}
 	terms := fmt.Sprintf("--id spring --game %s --rounds 1 --stake 100 --expires %s --players", game, time.Now().AddDate(0, 1, 0).Format(time.DateOnly))
 	grants := measure("wallet free-rounds grant", terms, customers, fmt.Sprint(len(customers), " rounds granted"))
-	exclusions := measure("player import-exclusions", "--until forever --person ben", listed, fmt.Sprintf("excluded: %d (%d without", count, count-len(customers)))
+	exclusions := measure("player import-exclusions", "--until forever --person ben --allow-unknown-player", listed, fmt.Sprintf("excluded: %d (%d without", count, count-len(customers)))
 	if exclusions < floorPerSecond || grants < floorPerSecond/2 {
 		t.Errorf("want at least %.0f exclusions a second, and half as many grants", floorPerSecond)
 	}

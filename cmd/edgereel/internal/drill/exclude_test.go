@@ -61,8 +61,10 @@ func TestPlayerExclude_ListFromASpreadsheet(t *testing.T) {
 				t.Errorf("with %q, got %s, want %s", flags, got, want)
 			}
 		}
-		wantOutput(0, command("newcomer|1277003"), "No wallet: newcomer\nThese ids could not be checked")
-		wantOutput(0, command("newcomer|1277003"), "Players excluded: 2 (1 without a wallet).\n")
+		wantOutput(cli.ExitVerdict, command("newcomer|1277003"), "No wallet: newcomer\nThese ids could not be checked")
+		wantBlocked("1277003", "newcomer")
+		wantOutput(cli.ExitVerdict, command("77001", "--allow-unknown-player"), `NOT EXCLUDED: "0077001"`)
+		wantOutput(0, command("newcomer|1277003", "--allow-unknown-player"), "Players excluded: 2 (1 without a wallet).\n")
 		wantOutput(0, command("77001", "--allow-similar"), `NOT EXCLUDED: "0077001"`)
 		run(t, cli.ExitUsage, command("user|1.23457E+11", "--allow-similar")...)
 		var long strings.Builder
@@ -72,7 +74,7 @@ func TestPlayerExclude_ListFromASpreadsheet(t *testing.T) {
 		wantOutput(cli.ExitVerdict, command(long.String()+"jose", "--dry-run"), `The list has "jose"`)
 		wantBlocked("1277003", "newcomer")
 
-		wantOutput(0, command("user|77001|0077001|McKay|José|7"), `means "7" and not "07"`)
+		wantOutput(0, command("user|77001|0077001|McKay|José|7", "--allow-unknown-player"), `means "7" and not "07"`)
 		wantBlocked("1277003", "newcomer", "user", "0077001", "McKay", "José", "7")
 
 		// One player's refusal is named, and does not keep the others of its call from being excluded.
@@ -81,7 +83,7 @@ func TestPlayerExclude_ListFromASpreadsheet(t *testing.T) {
 			t.Errorf("got %s", errs)
 		}
 		c.wantExcluded("07", c.open("07", "eu"))
-		wantOutput(0, command("taken|07", "--id", "second-list"), "Players excluded: 2")
+		wantOutput(0, command("taken|07", "--id", "second-list", "--allow-unknown-player"), "Players excluded: 2")
 		for _, req := range []*edgereelv1.BlockPlayerRequest{{Player: "user", Players: players}, {Players: slices.Repeat(players, 15)}} {
 			if _, err := c.BlockPlayer(t.Context(), req); client.CodeOf(err) != "invalid" {
 				t.Errorf("%v: got %v", req, err)

@@ -219,9 +219,7 @@ func TestRetention(t *testing.T) {
 
 		at := c.divideTime(a.anna)
 		c.deposit(a.anna, "undone", 5)
-		if out := c.retention("hold", "case-2", "--wallet", a.anna); !strings.Contains(out, "Shard 1 had already pruned") {
-			t.Error(out)
-		}
+		c.wantFailure(cli.ExitVerdict, "Shard 1 had already pruned", "ledger", "retention", "hold", "case-2", "--wallet", a.anna, "--from", "1999-01-01", "--reason", "test")
 		a.await(t, "prod")
 		c.stop()
 		a.checkBackup(t)

@@ -90,7 +90,7 @@ func (s *Service) IssueToken(ctx context.Context, req *edgereelv1.IssueTokenRequ
 	if !printable.MatchString(holder) || life == 0 {
 		return nil, api.Refuse("invalid", "a token needs a holder of 1 to 128 printable characters, and a time to live")
 	}
-	claims, err := keystore.NewClaims(holder, req.GetRoles(), s.hasOperator(ctx, holder), s.Registry.State().Studio(holder) != nil)
+	claims, err := keystore.NewClaims(req, s.hasOperator(ctx, holder), s.Registry.State().Studio(holder) != nil)
 	if err != nil {
 		return nil, api.Refuse("invalid", "%s", err)
 	}
