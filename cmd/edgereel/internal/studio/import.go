@@ -3,7 +3,6 @@ package studio
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
 	"io"
 	"io/fs"
@@ -71,7 +70,8 @@ module. It is identified by its digest, and the same content always produces the
 same file.
 
 A book that is too large for one step becomes a round of several steps. A PAR
-sheet, computed from the weights, is written next to the table.
+sheet, computed from the weights, is written next to the table. It keeps the design
+and the rules of an existing sheet.
 
 Pass --hold-wins if the game has a Stake Engine front end. A winning round then
 stays open until the page ends it, so that it can resume after a reload.
@@ -91,6 +91,10 @@ Examples:
 // Do converts Stake Engine output to a table game and prints the report.
 func (i *ImportTable) Do(ctx context.Context, out io.Writer, p *Progress) error {
 	name, path := cmp.Or(i.Name, i.ID), cmp.Or(i.Out, i.ID+".table")
+	sheetPath := cmp.Or(i.Par, filepath.Join(filepath.Dir(path), i.ID+".par.json"))
+	if _, err := sheetToUpdate(sheetPath, i.ID); err != nil { // before the table is replaced
+		return err
+	}
 	var current string
 	err := table.Import(path, table.ImportConfig{
 		Content: cancelableFS{os.DirFS(i.Dir), ctx.Err}, ID: i.ID, Release: i.Version, Name: name, Family: i.Family, Variant: i.Variant,
@@ -117,11 +121,14 @@ func (i *ImportTable) Do(ctx context.Context, out io.Writer, p *Progress) error 
 		return fmt.Errorf("%s: %w", path, err)
 	}
 	defer g.Close()
-	sheet := cmp.Or(i.Par, filepath.Join(filepath.Dir(path), i.ID+".par.json"))
-	if err := writeSheet(sheet, g); err != nil {
+	sheet, err := gate.TablePAR(g)
+	if err == nil {
+		err = writeSheet(sheetPath, sheet, out, p)
+	}
+	if err != nil {
 		return err
 	}
-	r, err := newImportReport(path, sheet, file.size, g)
+	r, err := newImportReport(path, sheetPath, file.size, g)
 	if err != nil {
 		return err
 	}
@@ -129,22 +136,6 @@ func (i *ImportTable) Do(ctx context.Context, out io.Writer, p *Progress) error 
 		return printJSON(out, r)
 	}
 	return r.print(out)
-}
-
-// writeSheet computes a table's PAR sheet and writes it to path.
-func writeSheet(path string, g *table.Game) error {
-	p, err := gate.TablePAR(g)
-	if err != nil {
-		return err
-	}
-	text, err := json.MarshalIndent(p, "", " ")
-	if err != nil {
-		return fmt.Errorf("write the PAR sheet: %w", err)
-	}
-	if err := os.WriteFile(path, append(text, '\n'), 0o644); err != nil { //nolint:gosec // the directory's permissions control access
-		return fmt.Errorf("write the PAR sheet: %w", err)
-	}
-	return nil
 }
 
 // cancelableFS makes reads fail once stopped returns an error, so that an interrupted

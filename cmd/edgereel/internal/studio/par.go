@@ -2,12 +2,10 @@ package studio
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"math/big"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -57,48 +55,24 @@ func (c *Par) Do(ctx context.Context, out io.Writer, p *Progress) error {
 	if err != nil {
 		return err
 	}
+	if _, err := sheetToUpdate(c.Out, m.Manifest().ID); err != nil { // before the long enumeration
+		return errors.Join(err, host.Close())
+	}
 	sheet, whole, err := c.sheet(ctx, m, p)
 	err = repeater{module: c.Module}.explain(ctx, m, err)
 	if err := errors.Join(err, host.Close()); err != nil {
 		return err
 	}
-	c.keepStudioData(sheet, p)
-	text, err := json.MarshalIndent(sheet, "", " ")
-	if err != nil {
-		return fmt.Errorf("write the PAR sheet: %w", err)
+	if err := writeSheet(c.Out, sheet, out, p); err != nil {
+		return err
 	}
-	text = append(text, '\n')
-	if c.Out == "" {
-		_, err = out.Write(text)
-	} else {
-		err = os.WriteFile(c.Out, text, 0o644) //nolint:gosec // the directory's permissions control access
+	if c.Out != "" {
 		p.say("%s written", c.Out)
-	}
-	if err != nil {
-		return fmt.Errorf("write the PAR sheet: %w", err)
 	}
 	if !whole {
 		return ErrNo
 	}
 	return nil
-}
-
-// keepStudioData copies the design and the rules, which the module cannot supply, from
-// the output file if that is a valid sheet of the same game.
-func (c *Par) keepStudioData(sheet *gate.PAR, p *Progress) {
-	if info, err := os.Stat(c.Out); err != nil || !info.Mode().IsRegular() {
-		return // reading a pipe or a terminal would block
-	}
-	text, err := os.ReadFile(c.Out)
-	if err != nil {
-		return
-	}
-	old, err := gate.ParsePAR(text)
-	if err != nil || old.ID != sheet.ID || old.Design == nil && old.Rules == nil {
-		return
-	}
-	sheet.Design, sheet.Rules = old.Design, old.Rules
-	p.say("the sheet keeps its design and rules: check that they still describe the game")
 }
 
 // sheet enumerates the outcomes of every bet mode and builds the PAR sheet. The

@@ -1,7 +1,7 @@
 package studio
 
 import (
-	"encoding/json"
+	"context"
 	"errors"
 	"io"
 	"math/big"
@@ -53,35 +53,35 @@ func TestPar(t *testing.T) {
 	}
 }
 
-// A new sheet keeps what the studio added to the old one, unless that is another game's.
-func TestPar_KeepsStudioData(t *testing.T) {
-	par := Par{
-		Module: filepath.Join("..", "..", "..", "..", "gamelogic", "testdata", "published", "choice.wasm"),
-		Out:    filepath.Join(t.TempDir(), "par.json"), MaxLeaves: 1e8,
-	}
-	replace := func(old *gate.PAR) *gate.PAR {
-		text, err := json.Marshal(old)
-		if err := errors.Join(err, os.WriteFile(par.Out, text, 0o600)); err != nil {
+// A new sheet keeps what the studio added to the old one, and never replaces a file that it cannot read.
+func TestSheet_KeepsStudioData(t *testing.T) {
+	games, dir := filepath.Join("..", "..", "..", "..", "gamelogic"), t.TempDir()
+	path := filepath.Join(dir, "par.json")
+	for name, do := range map[string]func(context.Context, io.Writer, *Progress) error{
+		"par":    (&Par{Module: filepath.Join(games, "testdata", "published", "choice.wasm"), Out: path, MaxLeaves: 1e8}).Do,
+		"import": (&ImportTable{Dir: filepath.Join(games, "table", "testdata", "publication"), ID: "copper-well", Version: "1.0.0", Out: filepath.Join(dir, "game.table"), Par: path}).Do,
+	} {
+		replace := func(old string) (string, error) {
+			if err := os.WriteFile(path, []byte(old), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			err := do(t.Context(), io.Discard, &Progress{Out: io.Discard, Now: time.Now})
+			text, readErr := os.ReadFile(path)
+			return string(text), errors.Join(err, readErr)
+		}
+		fresh, err := replace("")
+		if err != nil {
 			t.Fatal(err)
 		}
-		if err := par.Do(t.Context(), io.Discard, &Progress{Out: io.Discard, Now: time.Now}); err != nil {
-			t.Fatal(err)
+		edited := strings.Replace(fresh, "{", `{"design":{"note":"our reels"},"rules":{"text":"our rules"},`, 1)
+		if got, err := replace(edited); err != nil || got == edited || !strings.Contains(got, "our reels") || !strings.Contains(got, "our rules") {
+			t.Errorf("%s wrote %.300s: %v", name, got, err)
 		}
-		text, readErr := os.ReadFile(par.Out)
-		sheet, err := gate.ParsePAR(text)
-		if err := errors.Join(readErr, err); err != nil {
-			t.Fatal(err)
+		for _, old := range []string{"// checked\n" + edited, strings.Replace(edited, `"id": "`, `"id": "another-`, 1)} {
+			if got, err := replace(old); err == nil || got != old {
+				t.Errorf("%s replaced %.200s: %v", name, old, err)
+			}
 		}
-		return sheet
-	}
-	old := replace(&gate.PAR{}) // an invalid sheet is overwritten
-	old.Design, old.Rules = []byte(`{"note":"our reels"}`), []byte(`{"text":"our rules"}`)
-	if got := replace(old); !strings.Contains(string(got.Design), "our reels") || !strings.Contains(string(got.Rules), "our rules") {
-		t.Errorf("the same game has the design %q and the rules %q", got.Design, got.Rules)
-	}
-	old.ID = "another-game"
-	if got := replace(old); got.Design != nil || got.Rules != nil {
-		t.Errorf("the sheet has another game's design %q and rules %q", got.Design, got.Rules)
 	}
 }
 
