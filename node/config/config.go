@@ -274,7 +274,7 @@ type Limits struct {
 	MaxUploads     int   `koanf:"max_uploads" yaml:"max_uploads,omitempty"`
 	MaxUploadBytes int64 `koanf:"max_upload_bytes" yaml:"max_upload_bytes,omitempty"`
 	// FloorRTP is the minimum theoretical return to player (RTP) of every mode of a
-	// release, as a decimal such as "0.85". Empty means no minimum.
+	// release, as a decimal such as "0.85". By default there is none.
 	FloorRTP string `koanf:"floor_rtp" yaml:"floor_rtp,omitempty"`
 	// RTPMargin is the largest shortfall from the declared RTP that the release check
 	// may fail to detect, as a decimal. Empty means "0.005", half a percentage point.

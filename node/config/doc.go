@@ -16,7 +16,7 @@
 // client commands, not by the node.
 //
 // A variable with a known section but an unknown key is an error. Variables with an
-// unknown section are ignored.
+// unknown section or an empty value are ignored.
 //
 // # Errors
 //

@@ -22,6 +22,7 @@ import (
 	"github.com/knadh/koanf/v2"
 	yamlv3 "go.yaml.in/yaml/v3"
 
+	"github.com/edgereel/edgereel/internal/util/yamledit"
 	"github.com/edgereel/edgereel/storage"
 )
 
@@ -98,6 +99,9 @@ func read(path string, environ []string, sources io.Writer) (Config, error) {
 	if err := k.Load(rawbytes.Provider(paddedAmount.ReplaceAll(text, []byte("$1$2"))), yaml.Parser()); err != nil {
 		return Config{}, problem("", "not valid YAML: %v", err)
 	}
+	if err := RequireProtections(text); err != nil {
+		return Config{}, problem("", "%v", err)
+	}
 	overlay := envOverlay{kinds: envKinds()}
 	provider := env.Provider(".", env.Opt{
 		Prefix:        envPrefix,
@@ -115,6 +119,13 @@ func read(path string, environ []string, sources io.Writer) (Config, error) {
 	}
 	c.resolvePaths(filepath.Dir(absolute))
 	return c, nil
+}
+
+// RequireProtections refuses a node.yaml or a plan in which an empty value would weaken a protection.
+// Other keys may be empty, so that a harmless mistake does not stop a node.
+func RequireProtections(text []byte) error {
+	return yamledit.RequireValues(text, "approvals", "second_approver", "min_cycle_ms", "max_stake_minor", "floor_rtp", "ca_file", "retention_hours",
+		"player_per_second", "operator_per_second", "address_per_second", "expired_per_second", "failed_auth_per_second", "block_after_refusals")
 }
 
 // decode converts the merged settings to a Config and rejects unknown keys. It does
@@ -188,7 +199,7 @@ func (o *envOverlay) transform(name, value string) (string, any) {
 	}
 	kind, known := o.kinds[key]
 	switch {
-	case !known && !sectioned:
+	case !known && !sectioned, value == "": // an empty variable must not erase the file's value
 		return "", nil
 	case !known:
 		o.problems = append(o.problems, problem(name, "section %q has no key %q; unset the variable or correct its name", section, rest))

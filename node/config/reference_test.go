@@ -22,7 +22,7 @@ The configuration of one node, which ` + "`edgereel node --config node.yaml`" + 
 
 An unknown key, a value of the wrong type and a conflict between two keys are errors that name the key. Relative paths are resolved from the directory of the file.
 
-Environment variables override keys. For example, EDGEREEL_LIMITS_QUEUE overrides limits.queue. EDGEREEL_NODE, EDGEREEL_REGION, EDGEREEL_DATA and EDGEREEL_ROLES override the top-level keys with those names. Separate the items of a string list with commas. Lists of sections and storage.archive can be set only in the file.
+Environment variables override keys. For example, EDGEREEL_LIMITS_QUEUE overrides limits.queue. EDGEREEL_NODE, EDGEREEL_REGION, EDGEREEL_DATA and EDGEREEL_ROLES override the top-level keys with those names. Separate the items of a string list with commas. Lists of sections and storage.archive can be set only in the file. An empty variable is ignored. A key that sets a protection, such as limits.floor_rtp, is refused if it has no value.
 
 A key marked *live* takes effect after a [reload](../operate/upgrade.md#reload); all other keys need a restart. Each heading after the first is also a key, and ` + "`[]`" + ` marks a list.
 `

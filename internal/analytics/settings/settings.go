@@ -17,6 +17,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/edgereel/edgereel/internal/util/timetext"
+	"github.com/edgereel/edgereel/internal/util/yamledit"
 	"github.com/edgereel/edgereel/node/config"
 )
 
@@ -107,12 +108,20 @@ func Load(path string) (*File, error) {
 	decoder.KnownFields(true)
 	if err = decoder.Decode(f); err == nil || errors.Is(err, io.EOF) {
 		f.complete(filepath.Dir(path))
-		err = f.validate()
+		err = cmp.Or(yamledit.RequireValues(text, f.restrictingKeys()...), f.validate())
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	return f, nil
+}
+
+// restrictingKeys lists the keys whose empty value would widen what the service reads or sends.
+func (f *File) restrictingKeys() []string {
+	if f.Listen != "" { // reports always cover the whole cluster, and dev writes the other keys as ""
+		return []string{"tls", "kinds"}
+	}
+	return []string{"cluster", "token", "operator", "ca_file", "kinds"}
 }
 
 func (f *File) complete(dir string) {

@@ -13,6 +13,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/edgereel/edgereel/internal/util/yamledit"
 	"github.com/edgereel/edgereel/node/config"
 )
 
@@ -64,6 +65,9 @@ func readPlan(path string, grown bool) (Plan, error) {
 	text, err := os.ReadFile(path)
 	if err != nil {
 		return Plan{}, fmt.Errorf("read the plan: %w", err)
+	}
+	if err := cmp.Or(yamledit.RefuseBlankKeys(text), config.RequireProtections(text)); err != nil {
+		return Plan{}, &config.Error{File: path, Problems: syntaxProblems(err)}
 	}
 	return parsePlan(path, text, grown)
 }
