@@ -90,6 +90,7 @@ func TestStaffTokens(t *testing.T) {
 	h.ok(h.runAny("cluster", "login", h.ok(h.run("cluster", "token", "ann", "--role", "auditor", "--all-brands", "--login", "--person", "Bob")), "--name", "audit"))
 	h.ok(h.runAny("cluster", "status"))
 	h.refused(h.runAny("cluster", "rotate", "seeds"), "wrong_role")
+	h.expectLoginsKept()
 	h.ok(h.runAny("cluster", "login", h.ok(h.run("cluster", "token", "bob", "--role", "admin,auditor", "--login"))))
 	h.refused(h.runAny("cluster", "use", "staging"), "is not one of your clusters")
 	h.refused(h.runAny("cluster", "use", h.path(founders[0])), "give the path of its cluster.json")
@@ -140,5 +141,28 @@ func (h *hosts) awaitEverywhere(words string) {
 	h.t.Helper()
 	for _, node := range founders {
 		h.awaitLog(node, words)
+	}
+}
+
+// expectLoginsKept logs in to a directory that already has a cluster file.
+func (h *hosts) expectLoginsKept() {
+	path := h.path("service", "cluster.json")
+	logIn := func(holder string) result {
+		return h.runAny("cluster", "login", h.ok(h.run("cluster", "token", holder, "--role", "admin", "--login")), "--out", h.path("service"))
+	}
+	read := func() string {
+		text, err := os.ReadFile(path)
+		h.must(err)
+		return string(text)
+	}
+	h.ok(logIn("eva"))
+	edited := strings.Replace(read(), "{", `{"studio_key":"ours.pem",`, 1)
+	write(h.t, path, []byte(edited+","))
+	h.refused(logIn("eva"), "the login was not saved")
+	write(h.t, path, []byte(edited))
+	h.refused(logIn("max"), "has a token of eva")
+	h.ok(logIn("eva"))
+	if got := read(); got == edited || !strings.Contains(got, "ours.pem") {
+		h.t.Error("a renewed login is not saved, or has lost the path of its key")
 	}
 }

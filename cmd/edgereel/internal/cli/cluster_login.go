@@ -4,8 +4,11 @@ import (
 	"cmp"
 	"context"
 	"crypto/x509"
+	"errors"
 	"fmt"
 	"io"
+	"io/fs"
+	"os"
 	"path/filepath"
 	"strings"
 	"time"
@@ -102,6 +105,9 @@ func (*clusterLogin) Help() string {
 configuration directory, and makes that cluster the default. Without a token, it
 refreshes the nodes and CAs in the current cluster file.
 
+A new token for the same holder keeps the file's other settings. The command does not replace
+a file that it cannot read, or that has another holder's unexpired token.
+
 Examples:
   edgereel cluster login - < token.txt
   edgereel cluster login - --name prod-audit < token.txt
@@ -140,6 +146,9 @@ func (c *clusterLogin) store(ctx context.Context, std *streams, h *admin.Client)
 	} else if err == nil && c.Token != "" {
 		h.File.Path, err = clusterfile.Named(cmp.Or(c.Name, t.Cluster))
 	}
+	if err == nil && c.Token != "" {
+		err = keepEarlierLogin(h.File)
+	}
 	if err == nil {
 		err = t.Store(h.File)
 	}
@@ -161,5 +170,26 @@ func (c *clusterLogin) store(ctx context.Context, std *streams, h *admin.Client)
 		return printJSON(std.out, r)
 	}
 	_, err = fmt.Fprintf(std.out, "Logged in to %s (%d nodes) as %s: %s until %s\n%s\n", r.Cluster, len(t.Nodes), r.Holder, strings.Join(r.Roles, ", "), timeOf(r.ExpiresAtMS), r.ClusterFile)
+	return err
+}
+
+// keepEarlierLogin gives a new login the settings of the cluster file that it replaces, such as the
+// path of a signing key. It fails if that file is unreadable, or has someone else's unexpired token.
+func keepEarlierLogin(login *clusterfile.File) error {
+	if _, err := os.Stat(login.Path); errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	const advice = "choose another --name or --out, or delete that file"
+	old, err := clusterfile.Read(login.Path)
+	if err != nil {
+		return fmt.Errorf("the login was not saved: %w; %s", err, advice)
+	}
+	was, _ := token.Peek(old.OperatorToken) // without a token, it counts as expired
+	is, err := token.Peek(login.OperatorToken)
+	if was.Operator == is.Operator && was.Subject == is.Subject {
+		*login = *old
+	} else if time.Now().Before(was.Expires) {
+		return fmt.Errorf("the login was not saved, because %s has a token of %s: %s", login.Path, was.Holder(), advice)
+	}
 	return err
 }
