@@ -7,6 +7,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -92,7 +93,7 @@ func Main(ctx context.Context, args []string, stdout, stderr io.Writer) (code in
 		panic(err) // the struct tags of commands are invalid
 	}
 	parsed, err := parser.Parse(args)
-	if err != nil {
+	if err = cmp.Or(flags.RefuseEmpty(args), err); err != nil {
 		return reportError(stderr, usage(fmt.Errorf("%w\nSee `edgereel-chaos --help`", err)))
 	}
 	return reportError(stderr, parsed.Run())

@@ -12,6 +12,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -25,6 +26,7 @@ import (
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/completion"
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
+	"github.com/edgereel/edgereel/cmd/internal/flags"
 )
 
 // Exit codes.
@@ -130,7 +132,7 @@ func Main(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io
 		args = append(slices.Clone(args[1:]), "--help")
 	}
 	parsed, err := parser.Parse(args)
-	if err != nil {
+	if err = cmp.Or(flags.RefuseEmpty(args), err); err != nil {
 		return report(stderr, &failure{ExitUsage, err}, helpOf(parser.Model.Node, args), false)
 	}
 	err = parser.run(withTarget(ctx, nameOf(parsed.Selected()), stderr), parsed)

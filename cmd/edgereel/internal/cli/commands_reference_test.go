@@ -21,6 +21,7 @@ const (
 		"| `--json` | Print JSON on standard output. |\n" +
 		"| `--timeout DURATION` | Give up after this time, with exit code 1. Every command that calls a cluster or a backup target has it. Without it, one call is retried for 15 s, or for 30 s by some administrative commands. Commands that wait for longer list their own `--timeout` below, with its default. It limits that wait, and finding the nodes can add a few seconds. |\n" +
 		"| `--dry-run` | Print the plan, and change nothing. |\n" +
+		"| An empty value | It is refused with exit code 2, because it usually comes from an unset shell variable. Only `--reason`, `--person`, `--cursor`, `--client-seed`, `--language`, `--lobby-url`, `--cashier-url`, `--casino-token`, `--expired-token` and `--home-region` treat it as omitted. |\n" +
 		"| `DURATION` | `500ms`, `90s`, `15m`, `12h`, `30d`, `2w` or a sum such as `1d12h`. A day is 24 hours. |\n" +
 		"| `TIME` | `2026-11-01`, `\"2026-11-01 08:30\"`, `2026-11-01T09:30:00+01:00`, `\"2026-11-01 09:30 Europe/Malta\"`, Unix milliseconds, `now`, `today`, `yesterday`, `\"15m ago\"` or `\"in 30d\"`. A time without a zone is in UTC, and a day means its start. A request with an idempotency key (`--expires`, or `--until` with `--key`) refuses relative times, because a retry must repeat it exactly. |\n" +
 		"| `DAY` | `2026-11-01`, `today`, `yesterday` or `\"30d ago\"`. Reports use each brand's time zone, and other commands use UTC. |\n" +

@@ -59,7 +59,7 @@ func testRefusals(t *testing.T, l lost) {
 	l.refuses(t, cli.ExitFailed, "not confirmed", "prod-2")
 	l.refuses(t, cli.ExitFailed, "choose a later time", "prod-2", "--yes", "--time", "2h ago")
 	l.refuses(t, cli.ExitFailed, "choose an earlier time", "prod-2", "--yes", "--time", "0s ago", "--allow-missing")
-	l.refuses(t, cli.ExitUsage, "is not a time", "prod-2", "--time", "")
+	l.refuses(t, cli.ExitUsage, "--time is empty", "prod-2", "--time", "")
 	dir := t.TempDir()
 	out, _ := run(t, 0, l.command("restore", "--plan", l.plan(t, "prod-2"), "--out", dir, "--time", l.beforeWrong(), "--dry-run")...)
 	if wantEmpty(t, dir); !strings.Contains(out, l.beforeWrong()+" (UTC)") {
