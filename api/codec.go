@@ -2,10 +2,12 @@ package api
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"regexp"
+	"slices"
 	"strings"
 
 	"connectrpc.com/connect/v2"
@@ -23,12 +25,12 @@ import (
 // Clients use Connect's lenient default codecs, because a newer node may return fields
 // that they do not know.
 func StrictCodecs() []connect.Codec {
-	json := connectproto.NewJSONCodec()
-	json.UnmarshalOptions.DiscardUnknown = false
-	json.MarshalOptions.EmitDefaultValues = true
+	text := connectproto.NewJSONCodec()
+	text.UnmarshalOptions.DiscardUnknown = false
+	text.MarshalOptions.EmitDefaultValues = true
 	return []connect.Codec{
 		strictBinary{connectproto.NewBinaryCodec()},
-		strictJSON{json},
+		strictJSON{text},
 	}
 }
 
@@ -62,10 +64,20 @@ func (c strictJSON) UnmarshalRead(_ context.Context, src io.Reader, message any)
 		}
 		return &malformed{code: codeMalformed, text: text}
 	}
-	if req, ok := target.(*edgereelv1.SetBrandRequest); ok && req.GetJackpots() != nil && displayNameKey.Match(data) {
-		req.Jackpots.RemoveDisplayNames = true
+	if req, ok := target.(*edgereelv1.SetBrandRequest); ok {
+		noteEmptyValues(req, data)
 	}
 	return checkIntegers(data, target.ProtoReflect().Descriptor())
+}
+
+// noteEmptyValues records what a valid JSON request has removed explicitly.
+func noteEmptyValues(req *edgereelv1.SetBrandRequest, data []byte) {
+	if req.GetJackpots() != nil && displayNameKey.Match(data) {
+		req.Jackpots.RemoveDisplayNames = true
+	}
+	var body struct{ Profile, Catalogue, Jackpots map[string]any }
+	_ = json.Unmarshal(data, &body) // it has been decoded once already
+	req.AllowRemoval = slices.Concat(req.AllowRemoval, KeysTurnedOff(body.Profile), KeysTurnedOff(body.Catalogue), keysTurnedOff("jackpots/", body.Jackpots["pools"]))
 }
 
 // displayNameKey finds a tier's display name even if it is empty, which the decoded message cannot show.

@@ -2,6 +2,7 @@ package api_test
 
 import (
 	"bytes"
+	"slices"
 	"testing"
 
 	"google.golang.org/protobuf/proto"
@@ -56,5 +57,15 @@ func TestStrictJSON_AnEmptyDisplayNameRemovesIt(t *testing.T) {
 		if err != nil || req.GetJackpots().GetRemoveDisplayNames() != want {
 			t.Errorf("%s became {%v}: %v", body, &req, err)
 		}
+	}
+}
+
+func TestStrictJSON_AnOffValueNamesItsKey(t *testing.T) {
+	const body = `{"allowRemoval":["gold/mini"],"profile":{"minCycleMs":"0","game_switch_ms":null,"presentation":{"noTurbo":false}},
+		"catalogue":{"games":[{"game":"a","modes":[],"version":""}]},"jackpots":{"pools":[{"id":"gold","paused":false}]}}`
+	var req edgereelv1.SetBrandRequest
+	err := api.StrictCodecs()[1].UnmarshalRead(t.Context(), bytes.NewReader([]byte(body)), &req)
+	if want := []string{"gold/mini", "min_cycle_ms", "presentation/no_turbo", "games/a/modes", "jackpots/gold/paused"}; err != nil || !slices.Equal(req.GetAllowRemoval(), want) {
+		t.Errorf("the request names %q: %v", req.GetAllowRemoval(), err)
 	}
 }

@@ -268,6 +268,9 @@ func TestJackpot_APotThatHasJustEndedGetsNoNewTerms(t *testing.T) {
 			easy.Id = ending.GetId()
 			c.setPools("acme", ending)
 			p.spin()
+			if _, err := c.brands(c.operator("acme")).SetBrand(c.Context(), pools.Set()); err == nil || !strings.Contains(err.Error(), "would remove them") {
+				c.Errorf("node %d answers the omission of a funded tier with %v", via, err)
+			}
 			c.setPools("acme")
 			if _, err := c.brands(c.operator("acme")).SetBrand(c.Context(), pools.Set(easy)); err == nil || !strings.Contains(err.Error(), "has ended with") {
 				c.Errorf("node %d answers the new terms with %v", via, err)

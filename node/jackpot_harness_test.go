@@ -114,7 +114,14 @@ func (c *potCluster) operates(brand string) edgereelv1connect.OperatorServiceCli
 
 func (c *potCluster) setPools(brand string, all ...*edgereelv1.JackpotPool) {
 	c.Helper()
-	retried(c.T, c.brands(c.operator(brand)).SetBrand, pools.Set(all...))
+	req := pools.Set(all...)
+	for _, pool := range retried(c.T, c.brands(c.operator(brand)).GetBrand, &edgereelv1.GetBrandRequest{}).GetBrand().GetJackpots() {
+		req.AllowRemoval = append(req.AllowRemoval, "jackpots/"+pool.GetId()+"/paused")
+		for _, tier := range pool.GetTiers() {
+			req.AllowRemoval = append(req.AllowRemoval, pool.GetId()+"/"+tier.GetName())
+		}
+	}
+	retried(c.T, c.brands(c.operator(brand)).SetBrand, req)
 }
 
 func potOf(brand, pool string) *edgereelv1.JackpotPotId {

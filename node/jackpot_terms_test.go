@@ -30,7 +30,7 @@ func TestJackpotTerms_BestPlayStaysWithinTheStake(t *testing.T) {
 		c := newCluster(t)
 		set := edgereelv1connect.NewBrandServiceClient(c.client(2, c.operator)).SetBrand
 		offer := func(version string, modes ...string) *setBrand {
-			return &setBrand{Catalogue: &edgereelv1.Catalogue{Games: []*edgereelv1.CatalogueGame{{Game: releaseGame, Version: version, Modes: modes}}}}
+			return &setBrand{Catalogue: &edgereelv1.Catalogue{Games: []*edgereelv1.CatalogueGame{{Game: releaseGame, Version: version, Modes: modes}}}, AllowRemoval: []string{"games/" + releaseGame + "/modes", "games/" + releaseGame + "/version"}}
 		}
 		// Ember Vault's buy declares 95.9%, but its best strategy returns 96.7%.
 		pool := pools.Rare("gold", "harbor-lines", releaseGame)
@@ -163,7 +163,7 @@ func TestJackpot_NoRoundReturnsLessThanIsListed(t *testing.T) {
 		} {
 			test.bets.Currency = "EUR"
 			catalogue := &edgereelv1.Catalogue{Bets: []*edgereelv1.Bets{test.bets}, Games: []*edgereelv1.CatalogueGame{{Game: tableGame}}}
-			retried(c.T, c.brands(c.operator("acme")).SetBrand, &setBrand{Catalogue: catalogue, Reason: "test"})
+			retried(c.T, c.brands(c.operator("acme")).SetBrand, &setBrand{Catalogue: catalogue, AllowRemoval: []string{"bets/EUR/levels_minor", "bets/EUR/max_round_cost_minor"}, Reason: "test"})
 			c.until("the share "+test.share, func() (any, bool) {
 				game, modes := retried(c.T, p.plays().ListGames, &edgereelv1.ListGamesRequest{}).GetGames()[0], c.list("acme").GetModes()
 				if len(modes) == 0 || modes[0].GetHighestCostMinor() != test.costMinor {

@@ -27,12 +27,12 @@ func TestBrands_PinAndOneGameAtATime(t *testing.T) {
 		pin := func(version string) *setBrand {
 			req, err := brandfile.ReadCatalogue(strings.NewReader(fmt.Sprintf("games: [{game: harbor-lines}, {game: %s, version: %s}]", releaseGame, version)))
 			must(t, err)
-			return &setBrand{Operator: "acme", Catalogue: req.GetCatalogue()}
+			return &setBrand{Operator: "acme", Catalogue: req.GetCatalogue(), AllowRemoval: []string{"games/" + releaseGame + "/version"}}
 		}
 		profile, err := brandfile.ReadProfile(strings.NewReader("{name: one, game_switch_ms: 10000}"))
 		must(t, err)
 		poll.Value(t, "ledger version 8", patience, func(ctx context.Context) (*edgereelv1.SetBrandResponse, error) {
-			return set(ctx, &setBrand{Operator: "acme", Profile: profile})
+			return set(ctx, &setBrand{Operator: "acme", Profile: profile.GetProfile()})
 		})
 		p := c.newPlayer(t, "vera", "eu-west", 10_000_000)
 		session, first := c.openSession(t, p, releaseGame, "k"), c.nodes[0].Registry().State().Releases(releaseGame)[0]

@@ -5,7 +5,11 @@ export async function certainPool(t, games, { name = "Gold <i>Rush</i>", currenc
   const id = crypto.randomUUID().slice(0, 8);
   const tiers = [{ name: "grand", displayName, ratePpm: 10_000, seedMinor: 1, oddsMinor: 100 }];
   const pool = { id, name, currency, games, tiers };
-  const set = (pools) => operate("BrandService/SetBrand", { reason: "a test", jackpots: { pools } });
+  const names = new Set();
+  const set = (pools) => {
+    for (const tier of pools.flatMap((one) => one.tiers)) names.add(`${id}/${tier.name}`);
+    return operate("BrandService/SetBrand", { reason: "a test", jackpots: { pools }, allowRemoval: [...names] });
+  };
   await set([pool]);
   t.after(() => set([]));
   const fill = async (amountMinor) => {

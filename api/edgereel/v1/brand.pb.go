@@ -706,7 +706,7 @@ type SetBrandRequest struct {
 	ResumeOutbox bool `protobuf:"varint,32,opt,name=resume_outbox,json=resumeOutbox,proto3" json:"resume_outbox,omitempty"`
 	// Let the pools take rounds after a restore or a recovery. This needs the admin role.
 	ResumeJackpots bool `protobuf:"varint,33,opt,name=resume_jackpots,json=resumeJackpots,proto3" json:"resume_jackpots,omitempty"`
-	// They replace all pools. The pots of the others remain until two approvers move them.
+	// They replace all pools. The pot of a tier that ends remains until two approvers move it.
 	Jackpots *JackpotPools `protobuf:"bytes,34,opt,name=jackpots,proto3" json:"jackpots,omitempty"`
 	// A language file to add or replace; see docs/reference/brands.md#languages. A request with this
 	// field or the next may change nothing else, and leaves the revision as it is.
@@ -715,7 +715,11 @@ type SetBrandRequest struct {
 	RemoveLanguage *string `protobuf:"bytes,36,opt,name=remove_language,json=removeLanguage,proto3,oneof" json:"remove_language,omitempty"`
 	// The area that holds the operator's player directory. It is set together with create, and never
 	// changes. A cluster whose operators all have an area requires it.
-	Area          string `protobuf:"bytes,37,opt,name=area,proto3" json:"area,omitempty"`
+	Area string `protobuf:"bytes,37,opt,name=area,proto3" json:"area,omitempty"`
+	// A change is refused if it removes a rule, a limit, a pin, a pause or a funded jackpot tier that
+	// is not named here, such as "min_cycle_ms", "games/comet-spins/version" or "gold/grand". The error
+	// lists the names. In JSON, a key that is set to 0, false or [] counts as named.
+	AllowRemoval  []string `protobuf:"bytes,38,rep,name=allow_removal,json=allowRemoval,proto3" json:"allow_removal,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -909,6 +913,13 @@ func (x *SetBrandRequest) GetArea() string {
 		return x.Area
 	}
 	return ""
+}
+
+func (x *SetBrandRequest) GetAllowRemoval() []string {
+	if x != nil {
+		return x.AllowRemoval
+	}
+	return nil
 }
 
 type SetBrandResponse struct {
@@ -1592,7 +1603,7 @@ const file_edgereel_v1_brand_proto_rawDesc = "" +
 	"\x0eRoundCostLimit\x12\x1a\n" +
 	"\bcurrency\x18\x01 \x01(\tR\bcurrency\x12/\n" +
 	"\x14max_round_cost_minor\x18\x02 \x01(\x03R\x11maxRoundCostMinor\x125\n" +
-	"\x17higher_round_cost_minor\x18\x03 \x01(\x03R\x14higherRoundCostMinor\"\xf3\b\n" +
+	"\x17higher_round_cost_minor\x18\x03 \x01(\x03R\x14higherRoundCostMinor\"\x98\t\n" +
 	"\x0fSetBrandRequest\x12\x1a\n" +
 	"\boperator\x18\x01 \x01(\tR\boperator\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12$\n" +
@@ -1621,7 +1632,8 @@ const file_edgereel_v1_brand_proto_rawDesc = "" +
 	"\bjackpots\x18\" \x01(\v2\x19.edgereel.v1.JackpotPoolsR\bjackpots\x12(\n" +
 	"\rlanguage_json\x18# \x01(\tH\aR\flanguageJson\x88\x01\x01\x12,\n" +
 	"\x0fremove_language\x18$ \x01(\tH\bR\x0eremoveLanguage\x88\x01\x01\x12\x12\n" +
-	"\x04area\x18% \x01(\tR\x04areaB\x0e\n" +
+	"\x04area\x18% \x01(\tR\x04area\x12#\n" +
+	"\rallow_removal\x18& \x03(\tR\fallowRemovalB\x0e\n" +
 	"\f_if_revisionB\x0f\n" +
 	"\r_jurisdictionB\x0f\n" +
 	"\r_min_cycle_msB\x12\n" +

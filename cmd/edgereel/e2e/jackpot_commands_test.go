@@ -25,13 +25,13 @@ func TestJackpotCommands(t *testing.T) {
 		}
 		return r.stdout
 	}
-	set := func(code int, pattern, catalogue string) {
+	set := func(code int, pattern, catalogue string, flags ...string) {
 		t.Helper()
 		path := filepath.Join(c.home, "catalogue.yaml")
 		if err := os.WriteFile(path, []byte(catalogue), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		expect(code, pattern, "operator catalogue set demo --reason test", path)
+		expect(code, pattern, "operator catalogue set demo --reason test", append(flags, path)...)
 	}
 	// At this stake, only one round in 600 misses the mini pot. One in 170,000 wins the grand one.
 	expect(0, `won .* \(jackpot [\d.]+ EUR\)`, "play --game harbor-lines --stake 600 --rounds 5")
@@ -47,7 +47,9 @@ func TestJackpotCommands(t *testing.T) {
 
 	original := expect(0, "id: demo", "operator catalogue show")
 	set(0, "keeps its jackpots", "games: [{game: harbor-lines}]")
-	set(0, "demo/grand has ended", strings.Replace(original, "id: demo", "id: gold", 1))
+	renamed := strings.Replace(original, "id: demo", "id: gold", 1)
+	set(1, "would remove them from operator demo: demo/grand", renamed)
+	set(0, "demo/grand has ended", renamed, "--allow-removal", "demo/grand,demo/mini")
 	set(1, "has ended with", original)
 	if out := c.runAny("doctor").stdout; !strings.Contains(out, "tier grand has ended with 50.") {
 		t.Errorf("doctor does not report the ended pot:\n%s", out)

@@ -205,10 +205,10 @@ func runReleasedClient(t *testing.T, r released.Release, c *cluster) {
 	runIn(t, filepath.Join(dir, "test"), env, clientTool(t, "node"), "--test", "cluster.test.js")
 }
 
-// expectLostPinsNamed sends a catalogue as a release without pins would.
+// expectLostPinsNamed removes a pin.
 func (h *hosts) expectLostPinsNamed() {
 	s := newScript(h.cluster)
-	const body = `{"operator":"demo","catalogue":{"games":[{"game":"harbor-lines"%s}]},"reason":"edit"}`
+	const body = `{"operator":"demo","catalogue":{"games":[{"game":"harbor-lines"%s}]},"allow_removal":["games/harbor-lines/version"],"reason":"edit"}`
 	s.ask(question{call: "BrandService/SetBrand", body: fmt.Sprintf(body, `,"version":"1.0.0"`)})
 	if res := fmt.Sprint(s.ask(question{call: "BrandService/SetBrand", body: fmt.Sprintf(body, "")})); !strings.Contains(res, "harbor-lines@1.0.0 was removed") {
 		h.t.Errorf("the response does not name the pin: %s", res)

@@ -4,6 +4,7 @@ package brandfile
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -12,6 +13,9 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/edgereel/edgereel/api"
+	"github.com/edgereel/edgereel/internal/util/yamledit"
 )
 
 const maxFileBytes = 1 << 20
@@ -35,17 +39,26 @@ var (
 	wrongShape = regexp.MustCompile(`cannot unmarshal .*`)
 )
 
-func decode(r io.Reader, into any) error {
+// decode also returns the keys that the file turns off, for SetBrandRequest.allow_removal.
+func decode(r io.Reader, into any) (turnedOff []string, _ error) {
 	text, err := io.ReadAll(io.LimitReader(r, maxFileBytes+1))
 	if err != nil {
-		return err
+		return nil, err
 	}
+	var document any
+	if err = decodeStrictly(text, into); err == nil {
+		err = cmp.Or(yamledit.RefuseBlankKeys(text), yaml.Unmarshal(text, &document))
+	}
+	return api.KeysTurnedOff(document), err
+}
+
+func decodeStrictly(text []byte, into any) error {
 	if len(text) > maxFileBytes {
 		return fmt.Errorf("the file is larger than the limit of %d bytes", maxFileBytes)
 	}
 	decoder := yaml.NewDecoder(bytes.NewReader(text))
 	decoder.KnownFields(true)
-	err = decoder.Decode(into)
+	err := decoder.Decode(into)
 	if wrong, ok := errors.AsType[*yaml.TypeError](err); ok {
 		message := unknownKey.ReplaceAllString(wrong.Errors[0], `unknown key "$1"`)
 		return errors.New(wrongShape.ReplaceAllString(message, "the value has the wrong form: see the example in docs/reference/brands.md") + likelyCause(text))

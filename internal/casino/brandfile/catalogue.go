@@ -39,15 +39,16 @@ type Bets struct {
 // keeps the current ones, and a file with nothing else keeps the games and bets.
 func ReadCatalogue(r io.Reader) (*edgereelv1.SetBrandRequest, error) {
 	c := Catalogue{Schema: schema}
-	switch err := decode(r, &c); {
+	turnedOff, err := decode(r, &c)
+	switch {
 	case err != nil:
 		return nil, err
 	case c.Schema != schema:
 		return nil, fmt.Errorf("the file has schema %d, and this program reads %d", c.Schema, schema)
 	case c.Games == nil && (c.Jackpots == nil || c.Bets != nil):
-		return nil, errors.New(`the file lists no games: write "games: []" if you want to offer none, or only "jackpots: []" to end all jackpots`)
+		return nil, errors.New(`the file lists no games: write "games: []" if you want to offer none, or only the key "jackpots" to keep your games`)
 	}
-	req := &edgereelv1.SetBrandRequest{}
+	req := &edgereelv1.SetBrandRequest{AllowRemoval: turnedOff}
 	if c.Games != nil {
 		req.Catalogue = c.message()
 	}

@@ -50,15 +50,18 @@ func BuiltInProfile(name string) (*edgereelv1.JurisdictionProfile, error) {
 		names := convert(files, func(f fs.DirEntry) string { return strings.TrimSuffix(f.Name(), ".yaml") })
 		return nil, fmt.Errorf("there is no built-in profile %.64q: use %s, or write your own", name, strings.Join(names, ", "))
 	}
-	return ReadProfile(bytes.NewReader(text))
+	req, err := ReadProfile(bytes.NewReader(text))
+	return req.GetProfile(), err
 }
 
-// ReadProfile parses a profile file.
-func ReadProfile(r io.Reader) (*edgereelv1.JurisdictionProfile, error) {
+// ReadProfile parses a profile file into the request that sets it.
+func ReadProfile(r io.Reader) (*edgereelv1.SetBrandRequest, error) {
 	var p Profile
-	if err := decode(r, &p); err != nil {
-		return nil, err
-	}
+	turnedOff, err := decode(r, &p)
+	return &edgereelv1.SetBrandRequest{Profile: p.message(), AllowRemoval: turnedOff}, err
+}
+
+func (p *Profile) message() *edgereelv1.JurisdictionProfile {
 	shown := p.Presentation
 	return &edgereelv1.JurisdictionProfile{
 		Name: p.Name, MinCycleMs: int64(p.MinCycleMS), NoFeatureBuy: p.NoFeatureBuy, RealityCheckIntervalMs: int64(p.RealityCheckIntervalMS),
@@ -70,7 +73,7 @@ func ReadProfile(r io.Reader) (*edgereelv1.JurisdictionProfile, error) {
 			NoAutoplay: shown.NoAutoplay, NoTurbo: shown.NoTurbo, NoLossCelebration: shown.NoLossCelebration,
 			ShowNetPosition: shown.ShowNetPosition, ShowElapsedTime: shown.ShowElapsedTime,
 		},
-	}, nil
+	}
 }
 
 // ProfileOf converts an API message to its file form. It returns nil for nil.

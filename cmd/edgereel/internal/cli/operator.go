@@ -54,9 +54,14 @@ type brandFlags struct {
 	Reason         string         `help:"Reason to record in the ledger." required:"" placeholder:"TEXT"`
 }
 
+type removalFlag struct {
+	AllowRemoval []string `help:"Let the change remove these omitted settings or funded jackpot tiers. The error lists their names." placeholder:"NAME"`
+}
+
 type operatorSet struct {
 	brandFlags
 	languageFlags
+	removalFlag
 	ResumeOutbox   bool `help:"Let this cluster call a seamless operator's wallet after a restore or a recovery."`
 	ResumeJackpots bool `help:"Let the operator's jackpots take rounds after a restore or a recovery."`
 }
@@ -109,6 +114,7 @@ func (o *operatorSet) Run(ctx context.Context, std *streams) error {
 	if err := o.addTo(req); err != nil {
 		return err
 	}
+	req.AllowRemoval = append(req.AllowRemoval, o.AllowRemoval...)
 	if o.ResumeOutbox {
 		return o.setBrand(ctx, std, req, "resumed the outbox of")
 	}
@@ -116,7 +122,7 @@ func (o *operatorSet) Run(ctx context.Context, std *streams) error {
 }
 
 // addTo completes a request that has only the settings of the command's own flags.
-func (o *brandFlags) addTo(req *edgereelv1.SetBrandRequest) (err error) {
+func (o *brandFlags) addTo(req *edgereelv1.SetBrandRequest) error {
 	req.ProfileName, req.Jurisdiction, req.MinCycleMs, req.FrameOrigins, req.TimeZone = o.Profile, o.Jurisdiction, o.MinCycleMS, o.FrameOrigin, o.TimeZone
 	if yes, err := strconv.ParseBool(o.SecondApprover); err == nil {
 		req.SecondApprover = &yes
@@ -134,9 +140,11 @@ func (o *brandFlags) addTo(req *edgereelv1.SetBrandRequest) (err error) {
 		return usage("--decimals, --min-stake-minor and --max-stake-minor need --currency")
 	}
 	if o.ProfileFile != "" {
-		if req.Profile, err = readBrandFile(o.ProfileFile, brandfile.ReadProfile); err != nil {
+		file, err := readBrandFile(o.ProfileFile, brandfile.ReadProfile)
+		if err != nil {
 			return err
 		}
+		proto.Merge(req, file)
 	}
 	if proto.Size(req) == 0 {
 		return usage("pass at least one setting: --help lists them")
@@ -223,6 +231,10 @@ func sendBrandChange(ctx context.Context, as *client.Operator, req *edgereelv1.S
 	rest.Operator, rest.Reason, rest.Jurisdiction, rest.MinCycleMs, rest.SecondApprover = "", "", nil, nil, nil
 	if proto.Size(rest) > 0 {
 		res, err := as.SetBrand(ctx, req)
+		if client.CodeOf(err) == "unknown_field" && len(req.GetAllowRemoval()) > 0 { // v0.8.0 allows every removal
+			req.AllowRemoval = nil
+			res, err = as.SetBrand(ctx, req)
+		}
 		if client.CodeOf(err) == "unknown_field" && req.GetJackpots().GetRemoveDisplayNames() { // v0.6.0 removes them anyway
 			req.Jackpots.RemoveDisplayNames = false
 			res, err = as.SetBrand(ctx, req)

@@ -56,6 +56,7 @@ func (s *catalogueShow) Run(ctx context.Context, std *streams) error {
 
 type catalogueSet struct {
 	reachFlags
+	removalFlag
 	Operator   string  `arg:"" help:"Operator id."`
 	File       string  `arg:"" help:"Catalogue in YAML or JSON, or - for standard input." type:"path"`
 	IfRevision *uint64 `help:"Refuse the change unless the operator is still at this revision." placeholder:"N"`
@@ -82,10 +83,14 @@ Add "version: 1.2.0" to a game to keep it on that release when another goes live
 The key "jackpots" replaces all pools; see docs/casino/promotions.md. A file without it keeps
 them, and a file with only that key keeps the games and bets.
 
+A file is refused if it omits a limit, a pin or a funded jackpot tier that is in force. To
+remove a limit, set it to 0 or []. To remove a pin or end a tier, name it in --allow-removal.
+
 ` + brandExitCodes + `
 
 Examples:
-  edgereel operator catalogue set demo catalogue.yaml --reason "spring games"`
+  edgereel operator catalogue set demo catalogue.yaml --reason "spring games"
+  edgereel operator catalogue set demo jackpots.yaml --allow-removal gold/grand --reason "end of season"`
 }
 
 // Run replaces the catalogue.
@@ -100,6 +105,7 @@ func (s *catalogueSet) Run(ctx context.Context, std *streams) (err error) {
 		return err
 	}
 	req.Operator, req.IfRevision, req.Reason = s.Operator, s.IfRevision, s.Reason
+	req.AllowRemoval = append(req.AllowRemoval, s.AllowRemoval...)
 	if len(req.GetJackpots().GetPools()) > 0 {
 		req.Jackpots.RemoveDisplayNames = true // the file has every name that should remain
 	}

@@ -30,8 +30,12 @@ func (c *cluster) addJackpot(ctx context.Context) error {
 		return nil
 	}
 	req := &edgereelv1.SetBrandRequest{Reason: "edgereel dev", Jackpots: &edgereelv1.JackpotPools{Pools: []*edgereelv1.JackpotPool{demoPool()}}}
+	operator := c.client.Operator(c.file.OperatorToken)
+	if brand, err := operator.Brand(ctx, ""); err == nil && len(brand.GetJackpots()) > 0 {
+		return nil // a stored cluster keeps its pools
+	}
 	for {
-		_, err := c.client.Operator(c.file.OperatorToken).SetBrand(ctx, req)
+		_, err := operator.SetBrand(ctx, req)
 		if err == nil {
 			return nil
 		}

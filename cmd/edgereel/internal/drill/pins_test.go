@@ -46,7 +46,7 @@ func TestPin_HoldsInAddedShardsAndAfterARestore(t *testing.T) {
 		c = startCluster(t, restored)
 		wantPinned(1, 4, 5)
 		check(t, os.WriteFile(catalogue, fmt.Appendf(nil, "games: [{game: %s}]", game), 0o600))
-		c.run("operator", "catalogue", "set", "acme", catalogue, "--reason", "no pin")
+		c.run("operator", "catalogue", "set", "acme", catalogue, "--allow-removal", "games/"+game+"/version", "--reason", "no pin")
 		patience.Until(t, "the brand follows the live release", func() bool { return c.modulePlayedIn(5) == successor })
 		c.run("ledger", "verify")
 	})

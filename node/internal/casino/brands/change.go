@@ -25,7 +25,7 @@ var ownFields = []string{"frame_origins", "time_zone", "abandoned_after_ms", "re
 // changedFields returns the sorted names of the settings in a request.
 func changedFields(req *edgereelv1.SetBrandRequest) (names []string) {
 	req.ProtoReflect().Range(func(field protoreflect.FieldDescriptor, _ protoreflect.Value) bool {
-		if name := string(field.Name()); name != "operator" && name != "reason" && name != "if_revision" {
+		if name := string(field.Name()); !slices.Contains([]string{"operator", "reason", "if_revision", "allow_removal"}, name) {
 			names = append(names, name)
 		}
 		return true

@@ -103,7 +103,8 @@ func TestChange_KeepsStricterSettingsOfTheOperator(t *testing.T) {
 		{`"profile_name":"GB"`, "GB 3000 3600000"},
 		{`"reality_check_interval_ms":60000`, "GB 3000 60000"},
 		{`"reality_check_interval_ms":0`, "GB 3000 3600000"},
-		{`"profile":{"name":"DE","min_cycle_ms":5000}`, "DE 5000 0"},
+		{`"profile":{"name":"DE","min_cycle_ms":5000},"allow_removal":["round_cost_limits","no_feature_buy","reality_check_interval_ms","confirm_increases",
+			"presentation/no_autoplay","presentation/no_turbo","presentation/no_loss_celebration","presentation/show_net_position","presentation/show_elapsed_time"]`, "DE 5000 0"},
 	} {
 		var err error
 		if profile, err = change(t, profile, step[0]); err != nil {

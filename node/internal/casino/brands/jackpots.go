@@ -61,20 +61,16 @@ func (s *Store) setJackpots(current, next *wallet.Operator, req *edgereelv1.SetB
 	return nil
 }
 
-// needsRecount reports whether the pots must be counted before [checkTerms]. A new tier may have the
-// name of one that has just ended, whose pot looks empty until its last contributions are counted.
+// needsRecount reports whether the pots must be counted first, because a pot looks empty until its
+// contributions are. A new tier may have the name of one that has just ended, and an omitted one may have a fund.
 func needsRecount(current *wallet.Operator, req *edgereelv1.SetBrandRequest) bool {
-	if current == nil || current.Settings.JackpotCluster == "" {
+	if current == nil || current.Settings.JackpotCluster == "" || req.GetJackpots() == nil {
 		return false
 	}
-	for _, pool := range jackpot.PoolsFrom(req.GetJackpots().GetPools()) {
-		for _, tier := range pool.Tiers {
-			if _, exists := tierOf(current, potOf(current, &pool, tier)); !exists {
-				return true
-			}
-		}
-	}
-	return false
+	next := editable(current)
+	next.Settings.Jackpots = jackpot.PoolsFrom(req.GetJackpots().GetPools())
+	unnamed := func(pot wallet.PotID) bool { return !slices.Contains(req.GetAllowRemoval(), pot.Pool+"/"+pot.Tier) }
+	return len(potsOnlyIn(next, current)) > 0 || slices.ContainsFunc(potsOnlyIn(current, next), unnamed)
 }
 
 // checkTerms keeps one person from changing a pot's amount, or from making it easy to win. The
@@ -159,12 +155,8 @@ func (s *Store) reviewJackpots(ctx context.Context, current, next *wallet.Operat
 }
 
 func (s *Store) changeWarnings(current, next *wallet.Operator, req *edgereelv1.SetBrandRequest) (warnings []string) {
-	for _, pool := range current.Jackpots() {
-		for _, tier := range pool.Tiers {
-			if _, kept := tierOf(next, potOf(current, &pool, tier)); !kept {
-				warnings = append(warnings, fmt.Sprintf("jackpot %s/%s has ended, and its pot is still owed to players: %s", pool.ID, tier.Name, moveHint))
-			}
-		}
+	for _, pot := range potsOnlyIn(current, next) {
+		warnings = append(warnings, fmt.Sprintf("jackpot %s/%s has ended, and its pot is still owed to players: %s", pot.Pool, pot.Tier, moveHint))
 	}
 	warnings = append(warnings, displayNameWarnings(current, next)...)
 	if req.GetJackpots() != nil && hasDisplayNames(next.Jackpots()) && !hasDisplayNames(jackpot.PoolsFrom(req.GetJackpots().GetPools())) {

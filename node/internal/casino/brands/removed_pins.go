@@ -10,8 +10,8 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// removedPins returns each release, as GAME@VERSION, whose game a change leaves without a pin. A
-// program of v0.4.0 removes them all whenever it saves a catalogue. before may be nil.
+// removedPins returns each release, as GAME@VERSION, whose game a change leaves without a pin.
+// before may be nil.
 func removedPins(before, after *wallet.Operator) (releases []string) {
 	if before == nil || before.Settings == nil || before.Settings.Catalogue == nil {
 		return nil

@@ -266,7 +266,10 @@ func (s *Store) next(current *wallet.Operator, c Change) (*wallet.Operator, erro
 	if err := next.Check(); err != nil {
 		return nil, invalid(err)
 	}
-	return next, nil
+	if current == nil {
+		return next, nil
+	}
+	return next, s.checkRemovals(current, next, req)
 }
 
 // Unknown returns the error for an operator that does not exist.
