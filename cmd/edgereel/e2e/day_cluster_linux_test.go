@@ -34,6 +34,8 @@ func foundDayCluster(t *testing.T, script dayScript) *day {
 	approvals := "approvals: by-token\n"
 	if d.foundedOnV020() {
 		d.shards, approvals = 3, ""
+	} else if d.bin == program(t) {
+		approvals = "" // by token is the default
 	}
 	d.writePlan("prod", approvals)
 	d.ok(d.runAny("cluster", "init", "--plan", "plan.yaml", "--out", "prod"))

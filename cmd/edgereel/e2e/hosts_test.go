@@ -54,6 +54,9 @@ func startShardedHosts(t *testing.T, bin, more string, shards int) *hosts {
 	for _, node := range founders {
 		plan += fmt.Sprintf("  - {node: %s, region: %s, address: %q}\n", node, regionOf(node), h.address(node))
 	}
+	if bin == program(t) { // earlier releases accept names by default
+		plan += "approvals: by-name\n"
+	}
 	if shards != 0 {
 		plan += fmt.Sprintf("shards: %d\n", shards)
 	}

@@ -83,11 +83,11 @@ func simulatePast(t *testing.T, prepare func(*testing.T)) (end time.Time) {
 	return end
 }
 
-// writePlan returns the path of a plan with three voters and extra lines.
+// writePlan returns the path of a plan with three voters and extra lines. One token gives its approvals.
 func writePlan(t *testing.T, id, extra string) string {
 	t.Helper()
 	port := must(provision.FreePorts(6))(t)
-	plan := fmt.Sprintf("cluster: %s\nshards: 3\n%soperators: [{id: acme, jurisdiction: TEST}]\nnodes:\n", id, extra)
+	plan := fmt.Sprintf("cluster: %s\nshards: 3\napprovals: by-name\n%soperators: [{id: acme, jurisdiction: TEST}]\nnodes:\n", id, extra)
 	for i, name := range regions {
 		plan += fmt.Sprintf("  - {node: %s, region: %[1]s, address: \"127.0.0.1:%d\"}\n", name, port+2*i)
 	}
