@@ -34,7 +34,7 @@ func foundDayCluster(t *testing.T, script dayScript) *day {
 	approvals := "approvals: by-token\n"
 	if d.foundedOnV020() {
 		d.shards, approvals = 3, ""
-	} else if d.bin == program(t) {
+	} else if !d.script.acts.has("upgrade") {
 		approvals = "" // by token is the default
 	}
 	d.writePlan("prod", approvals)
