@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"net/http"
 	"net/http/httptest"
+	"os"
+	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -30,6 +32,18 @@ func TestCall_ReportsTheEffectOfAllAttempts(t *testing.T) {
 		api := &operatorAPI{Nodes: []struct{ API, Region string }{{API: node.Listener.Addr().String()}}, client: node.Client()}
 		if err := api.call(t.Context(), "OperatorService/Deposit", nil, nil); err == nil || !strings.HasPrefix(err.Error(), c.want) {
 			t.Errorf("%+v: got %v", c, err)
+		}
+	}
+}
+
+func TestRun_RefusesAClusterThatIsNotDev(t *testing.T) {
+	dir := t.TempDir()
+	for _, want := range []string{"is not in the directory of a dev cluster", "is not a cluster file"} {
+		if err := run(t.Context(), filepath.Join(dir, "dev.json"), "ann", 0); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %q", err, want)
+		}
+		if err := os.WriteFile(filepath.Join(dir, "dev.json"), nil, 0o600); err != nil {
+			t.Fatal(err)
 		}
 	}
 }

@@ -19,6 +19,9 @@ func TestJoin(t *testing.T) {
 	if err := os.WriteFile(path, append([]byte("# kept by hand\n"), text...), 0o600); err != nil {
 		t.Fatal(err)
 	}
+	if err := os.WriteFile(path+".new", []byte("a draft"), 0o600); err != nil {
+		t.Fatal(err)
+	}
 	for range 2 { // repeating it changes nothing
 		c, err := config.Join(path, nil, true)
 		if err != nil {
@@ -32,6 +35,9 @@ func TestJoin(t *testing.T) {
 		if !c.Registry.Join || len(c.Votes()) != len(before.Shards) {
 			t.Errorf("registry %v, votes in %d shards", c.Registry.Join, len(c.Votes()))
 		}
+	}
+	if draft, err := os.ReadFile(path + ".new"); string(draft) != "a draft" {
+		t.Errorf("the user's node.yaml.new is now %q: %v", draft, err)
 	}
 	after, _ := os.ReadFile(path)
 	if !strings.HasPrefix(string(after), "# kept by hand\n") || strings.Count(string(after), "join: true") != len(before.Shards)+1 {

@@ -98,7 +98,10 @@ func TestJoinRecoveredCluster(t *testing.T) {
 	yaml, err := os.ReadFile(file)
 	h.must(err)
 	h.must(os.WriteFile(file, []byte(strings.Replace(string(yaml), "cluster: prod", "cluster: prod-2", 1)), 0o600))
+	h.must(os.Mkdir(h.dir+"/ca.new", 0o700))
+	write(t, h.dir+"/ca.new/notes", nil)
 	h.ok(h.runAny("cluster", "certificate", "--config", file, "--authority", "prod/ca", "--new-authority"))
+	h.must(os.Remove(h.dir + "/ca.new/notes")) // the command has left the user's directory alone
 	h.ok(h.runAny("cluster", "token", "acme", "--role", "operator,auditor,admin", "--config", file, "--into", "prod/cluster.json"))
 	ca, err := os.ReadFile(h.dir + "/ca/ca.pem")
 	h.must(err)

@@ -341,7 +341,11 @@ func (c *cluster) verifyWithDownloadedModule(s *seat) {
 	if r := c.run("round", "verify", "--round", round); !strings.Contains(r.stdout, "--save-module") {
 		c.t.Errorf("without the module: exit code %d\n%s%s", r.code, r.stdout, r.stderr)
 	}
+	write(c.t, module+".partial", []byte("mine"))
 	c.ask(new(any), "ledger", "round", round, "--save-module", module)
+	if string(readFile(c.t, module+".partial")) != "mine" {
+		c.t.Error("--save-module has changed another file")
+	}
 	if r := c.run("round", "verify", "--round", round, "--module", module); !strings.Contains(r.stdout, "bit for bit") {
 		c.t.Errorf("with the module: exit code %d\n%s%s", r.code, r.stdout, r.stderr)
 	}
