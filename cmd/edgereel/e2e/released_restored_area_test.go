@@ -15,6 +15,8 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/internal/backup"
+	"github.com/edgereel/edgereel/internal/backup/restore"
+	"github.com/edgereel/edgereel/internal/cluster/provision"
 	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/internal/testkit/released"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
@@ -47,6 +49,18 @@ type restoredAreaState struct {
 	Events    map[string]any `json:"events"`
 }
 
+// forgetTokenGenerations removes what ended the players' tokens in the restored area. A whole restore
+// ends them with the cluster's new id.
+func (s restoredAreaState) forgetTokenGenerations() {
+	for _, read := range s.Continued {
+		response, _ := read.Response.(map[string]any)
+		answer, _ := response["answer"].(map[string]any)
+		if answer["tokenGeneration"] == fmt.Sprint(uint64(2)<<32) { // that of epoch 2
+			delete(answer, "tokenGeneration")
+		}
+	}
+}
+
 // TestReleased_RestoredArea opens a cluster in which a release has restored one area: before that area's
 // first start, after it, and from the backup, which has a gap there.
 func TestReleased_RestoredArea(t *testing.T) {
@@ -69,6 +83,7 @@ func TestReleased_RestoredArea(t *testing.T) {
 		})
 		t.Run("restored", func(t *testing.T) {
 			h := planAreas(t, program(t), "restored")
+			state.forgetTokenGenerations()
 			h.onBackup(filepath.Join(dir, afterFirstStart), "verify")
 			h.restoreFrom(filepath.Join(dir, afterFirstStart))
 			h.startInProcess(areaVoters, func(*node.Options) {})
@@ -90,9 +105,18 @@ func restartRestoredArea(t *testing.T, stored string, state restoredAreaState) *
 	for i := range 2 * len(areaVoters) {
 		moves = append(moves, fmt.Sprint(":", state.Port+i), fmt.Sprint(":", h.port+i))
 	}
+	authority, err := transport.LoadAuthority(filepath.Join(h.dir, "ca"))
+	h.must(err)
 	for _, name := range restoredVoters {
 		settings := readFile(t, filepath.Join(stored, "nodes", name, "node.yaml"))
 		write(t, h.path(name, "node.yaml"), []byte(strings.NewReplacer(moves...).Replace(string(settings))))
+		// A renewal keeps the stored certificate's generation. The restore has revoked the earlier ones.
+		write(t, h.path(name, transport.CertFile), readFile(t, filepath.Join(stored, "nodes", name, transport.CertFile)))
+		cfg, err := restore.NodeConfig(provision.Folder(h.dir), name)
+		h.must(err)
+		renewed, err := provision.Issue(authority, cfg, time.Now(), provision.CertificateLife)
+		h.must(err)
+		h.must(renewed.Save(h.path(name)))
 	}
 	h.startInProcess(areaVoters, func(*node.Options) {})
 	return h
@@ -118,6 +142,7 @@ func (h *hosts) awaitOwedBlocks() {
 
 func (h *hosts) playAndVerify() {
 	h.t.Helper()
+	h.ok(h.run("operator", "set", "demo", "--jurisdiction", "TEST", "--reason", "test players"))
 	h.ok(h.run("play", "--game", "harbor-lines", "--rounds", "6", "--players", "6", "--history", "history.jsonl"))
 	h.ok(h.run("ledger", "verify", "--history", "history.jsonl"))
 }
