@@ -177,6 +177,5 @@ func storedReports() []question {
 		{call: "ReportService/ListTransactions", as: "nova", body: `{` + filter + `}`},
 		{call: "ReportService/ListRounds", as: "nova", body: `{"wallet":"$limited"}`},
 		{call: "ReportService/GetRound", as: "nova", body: `{"round":"$round"}`},
-		{call: "ReportService/GetRound", as: "demo-seamless", body: `{"round":"$owed_win"}`},
 	}
 }

@@ -142,7 +142,6 @@ func TestWriteFolder(t *testing.T) {
 	}
 	poll.Until(t, "no snapshot", time.Minute, func() bool { return len(snapshots()) > 0 })
 	k.OwedWin = encoded(t, leaveWinInOutbox(h, s))
-	s.names["owed_win"] = k.owedWin(t).GetTransactionId()
 	k.Lineage = writeLineage(h)
 	audited := h.openPurse("paula")
 	h.deposit(h.client, audited, 100)

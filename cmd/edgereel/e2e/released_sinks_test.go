@@ -82,6 +82,9 @@ func unpackSinks(t *testing.T, r released.Release) (postgres, sqlite storedDatab
 	if !r.Before(released.V050) {
 		tables = slices.Concat(tables, tablesV050)
 	}
+	if !r.Before(released.V080) {
+		tables = slices.Concat(tables, []string{"casino_rounds"})
+	}
 	open := func(driver, source string) storedDatabase {
 		d := storedDatabase{source: source, db: openDatabase(t, driver, source), rows: map[string][]string{}}
 		for _, table := range tables {
@@ -107,6 +110,10 @@ func continueSinks(t *testing.T, r released.Release, serving, other storedDataba
 	s := &feedSinks{hosts: &hosts{cluster: startClusterOf(t, program(t), dir, nil, "--analytics", config)}}
 	service := s.startServiceWith(sinkSettings(other.source, newLake))
 	s.expectReads(k.Reports)
+	if !r.Before(released.V080) { // the stored database leads a casino's id back to its round
+		win := k.owedWin(t)
+		s.expectOutput(win.GetRound(), "report", "round", win.GetTransactionId(), "--json")
+	}
 	s.awaitSchema(other.source)
 	for _, d := range []storedDatabase{serving, other} {
 		for query, want := range d.rows {
