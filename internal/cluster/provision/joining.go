@@ -53,7 +53,7 @@ func Joining(member config.Config, alive []config.Peer, self config.Peer, votes 
 		Shards:   slices.Clone(member.Shards), SlotsPerShard: member.SlotsPerShard, Registry: config.Registry{Voters: member.Registry.Voters, Join: votes},
 		Operators: member.Operators, Approvals: member.Approvals, CORS: member.CORS, Limits: member.Limits, ReleaseChecks: member.ReleaseChecks, Raft: member.Raft,
 	}
-	cfg.Browser.GamesURL = member.Browser.GamesURL
+	cfg.Browser.GamesURL, cfg.Traffic = member.Browser.GamesURL, inheritedTraffic(member.Traffic, votes)
 	if votes {
 		cfg.Roles = append(cfg.Roles, config.RoleVoter)
 		cfg.Backup = member.Backup
@@ -82,6 +82,18 @@ func Joining(member config.Config, alive []config.Peer, self config.Peer, votes 
 	}
 	complete := cfg
 	return cfg, complete.Complete()
+}
+
+// inheritedTraffic returns the limits of a voter that are safe on another host.
+func inheritedTraffic(t config.Traffic, votes bool) config.Traffic {
+	if len(t.TrustedProxies) > 0 { // proxies belong to a site, and without them all clients would share one address
+		t.TrustedProxies, t.AddressPerSecond, t.FailedAuthPerSecond = nil, 0, 0
+		t.StreamConnectionsPerAddress, t.HTTPConnectionsPerAddress = 0, 0
+	}
+	if !votes { // an edge fits them to its own memory
+		t.StreamConnections, t.HTTPConnections = 0, 0
+	}
+	return t
 }
 
 // formerAddresses returns where a node listened before it lost its disk. No other node stores that,

@@ -2,6 +2,7 @@ package provision
 
 import (
 	"fmt"
+	"reflect"
 	"testing"
 
 	"github.com/edgereel/edgereel/node/config"
@@ -16,6 +17,28 @@ func TestJoining_VoterInheritsArchive(t *testing.T) {
 		cfg, err := Joining(member, member.Peers, self, votes)
 		if err != nil || cfg.Storage.Archive != want {
 			t.Errorf("voter %t: archive %+v, error %v; want %+v", votes, cfg.Storage.Archive, err, want)
+		}
+	}
+}
+
+func TestJoining_InheritsTrafficLimits(t *testing.T) {
+	type limits = config.Traffic
+	direct := limits{PlayerPerSecond: 20, AddressPerSecond: 1000, HTTPConnections: 9000}
+	proxied := limits{TrustedProxies: []string{"10.0.0.0/24"}, PlayerPerSecond: 20, AddressPerSecond: 1000, FailedAuthPerSecond: 10, HTTPConnectionsPerAddress: 10}
+	for name, c := range map[string]struct {
+		member, want limits
+		votes        bool
+	}{
+		"a voter":        {direct, direct, true},
+		"an edge":        {direct, limits{PlayerPerSecond: 20, AddressPerSecond: 1000}, false},
+		"behind a proxy": {proxied, limits{PlayerPerSecond: 20}, true},
+	} {
+		plan := fivePlan()
+		member := plan.config(plan.Nodes[0])
+		member.Traffic = c.member
+		cfg, err := Joining(member, member.Peers, config.Peer{Node: "c2", Region: "c", Mesh: "c2.example:7443", Public: "c2.example:7443"}, c.votes)
+		if err != nil || !reflect.DeepEqual(cfg.Traffic, c.want) {
+			t.Errorf("%s: limits %+v, error %v; want %+v", name, cfg.Traffic, err, c.want)
 		}
 	}
 }
