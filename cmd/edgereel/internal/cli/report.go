@@ -102,7 +102,7 @@ func (f *reportFlags) run(ctx context.Context, std *streams, final bool, layout 
 }
 
 func reportHelp(text, examples string) string {
-	return text + "\n\nExit codes: 0 printed, 1 failed, 2 usage, 11 final figures are not available or rows were deleted.\n\nExamples:\n\n" + examples
+	return text + "\n\nExit codes: 0 printed, 1 failed, 2 usage, 11 records are missing, the data is over five\nminutes behind, or final figures are not available.\n\nExamples:\n\n" + examples
 }
 
 type reportRevenue struct {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -13,6 +14,9 @@ import (
 
 // maxNamedRestatements keeps the note below a report short. JSON has all of them.
 const maxNamedRestatements = 20
+
+// maxReportLag is well above the minute that an idle shard takes to report its progress.
+const maxReportLag = 5 * time.Minute
 
 // addCoverage combines a page's coverage with that of the earlier pages.
 func (p *reportPrinter) addCoverage(c *edgereelv1.ReportCoverage) error {
@@ -32,11 +36,13 @@ func (p *reportPrinter) addCoverage(c *edgereelv1.ReportCoverage) error {
 	return nil
 }
 
-// finish prints the coverage. It returns errUnproved if deleted rows belong in the report, or if
+// finish prints the coverage. It returns errUnproved if rows are missing from the report, or if
 // a search has found nothing in what is left.
 func (p *reportPrinter) finish() error {
 	c := p.coverage
 	lacksRows := len(c.GetDeletedDays()) > 0 || p.rows == 0 && c.GetToDay() == "" && c.GetDetailsFromDay() != ""
+	isBehind := c.GetProvisional() && c.GetToDay() != "" && time.Since(time.UnixMilli(c.GetWatermarkMs())) > maxReportLag
+	lacksRows = lacksRows || isBehind || c.GetMissingRecords() > 0
 	out, text := p.std.out, describeCoverage(c)
 	switch {
 	case c == nil && p.rows > 0:
@@ -47,6 +53,9 @@ func (p *reportPrinter) finish() error {
 		text = "The ledger has no such payment now. " + text
 	case p.rows == 0 && !lacksRows:
 		text = "No activity. " + text
+	}
+	if isBehind {
+		text += "\nThe figures may be too low, because the analytics service is behind; see `edgereel analytics status`."
 	}
 	if p.asCSV || p.asJSON {
 		out = p.std.err

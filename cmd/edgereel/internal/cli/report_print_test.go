@@ -5,6 +5,7 @@ import (
 	"io"
 	"strings"
 	"testing"
+	"time"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 )
@@ -46,6 +47,9 @@ func TestReportPrinter_Coverage(t *testing.T) {
 	const day = "2026-03-01"
 	deleted := &coverage{FromDay: day, ToDay: day, DeletedDays: []string{day}, MissingRecords: 1}
 	complete := &coverage{FromDay: day, ToDay: day, DetailsFromDay: day}
+	readUpTo := func(at time.Time) []*coverage {
+		return []*coverage{{FromDay: day, ToDay: day, Provisional: true, WatermarkMs: at.UnixMilli()}}
+	}
 	restated := &coverage{FromDay: day, ToDay: day, Restatements: []*edgereelv1.Restatement{
 		{Day: day, Epoch: 2, Operator: "acme", Currency: "EUR", Exponent: 2, Operations: 3, PaymentsMinor: 150},
 	}}
@@ -60,6 +64,10 @@ func TestReportPrinter_Coverage(t *testing.T) {
 		"deleted on a later page": {pages: []*coverage{complete, deleted}, stdout: "Incomplete for", err: errUnproved.Error()},
 		"deleted, as final CSV":   {reportPrinter{asCSV: true, onlyFinal: true}, []*coverage{deleted}, "", "were deleted", errUnproved.Error()},
 		"deleted, as JSON":        {reportPrinter{asJSON: true}, []*coverage{deleted}, `{"coverage":{"deleted_days":["2026-03-01"]`, "were deleted", errUnproved.Error()},
+		"written off, as JSON":    {reportPrinter{asJSON: true}, []*coverage{{FromDay: day, ToDay: day, MissingRecords: 3}}, "{", "3 journal records", errUnproved.Error()},
+		"current":                 {pages: readUpTo(time.Now().Add(-2 * time.Minute)), stdout: "No activity. Provisional for"},
+		"far behind":              {pages: readUpTo(time.Now().Add(-time.Hour)), stdout: "Provisional for", err: errUnproved.Error()},
+		"a shard is unread":       {reportPrinter{asJSON: true}, readUpTo(time.UnixMilli(0)), "{", "may be too low", errUnproved.Error()},
 		"a search after pruning":  {pages: []*coverage{{DetailsFromDay: day}}, stdout: "Some shards have not been read yet. The database no longer has", err: errUnproved.Error()},
 		"restated": {
 			printer: reportPrinter{onlyFinal: true}, pages: []*coverage{restated},
