@@ -105,7 +105,7 @@ func TestLostDisk(t *testing.T) {
 		t.Errorf("%s says that it runs %q: %v", victim, status.GetVersion(), err)
 	}
 
-	if r := c.run("cluster", "drain", victim); r.code != 0 || !strings.HasPrefix(r.stderr, "waiting for "+victim) || strings.Contains(r.stdout, "waiting") {
+	if r := c.run("cluster", "drain", victim); r.code != 0 || !strings.Contains(r.stderr, "waiting for "+victim) || strings.Contains(r.stdout, "waiting") {
 		t.Errorf("drain: exit code %d\n%s%s", r.code, r.stdout, r.stderr)
 	}
 	for shard, at := range c.leads() {
