@@ -102,6 +102,7 @@ func (n *Node) startShards() error {
 		n.monitor.FollowsRegistry = n.roster.FollowsRegistry
 	}
 	n.trust = n.newTrust()
+	n.cluster.Reinstate = n.trust.Reinstate
 	n.startHistory()
 	if n.cfg.HasRole(config.RoleVoter) {
 		n.wg.Go(func() { n.timing.Run(n.ctx) })

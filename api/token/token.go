@@ -131,6 +131,8 @@ type privateClaims struct {
 	Limited limitedRoles `json:"limited,omitempty"`
 	By      *issuedBy    `json:"by,omitempty"`
 	Casino  []byte       `json:"casino,omitempty"`
+	// EdgesOnly is ignored by v0.8.0, so edges of that release accept the token too.
+	EdgesOnly bool `json:"edges_only,omitempty"`
 }
 
 // addTo adds the claims that belong to one kind of token.
@@ -183,6 +185,13 @@ func (i Issuer) Numbered(operator string, roles []string, number uint64, ttl tim
 	return i.issue(privateClaims{Operator: operator, Roles: roles, Generation: number}, ttl)
 }
 
+// ForEdges copies an administrator's token for use at edges only. The copy has the same holder
+// and number, so both are revoked together.
+func (i Issuer) ForEdges(admin Claims, ttl time.Duration) (string, error) {
+	i.Backdate = ttl // an edge whose clock is behind must still be open to diagnosis
+	return i.issue(privateClaims{Operator: admin.Operator, Roles: admin.Roles, Generation: admin.Generation, EdgesOnly: true}, ttl)
+}
+
 func (i Issuer) issue(claims privateClaims, ttl time.Duration) (string, error) {
 	if len(i.Key) != ed25519.PrivateKeySize || i.KeyID == "" || i.Audience == "" {
 		return "", errors.New("issue token: the issuer has no key, key id or audience")
@@ -211,13 +220,15 @@ func (i Issuer) issue(claims privateClaims, ttl time.Duration) (string, error) {
 	return text, nil
 }
 
-// Verifier checks tokens. All fields but Now are required.
+// Verifier checks tokens. Keys and Audience are required.
 type Verifier struct {
 	// Keys maps key IDs to public keys. Keep an old key until its last token has
 	// expired.
 	Keys map[string]ed25519.PublicKey
 	// Audience is the cluster that tokens must have been issued for.
 	Audience string
+	// AtEdge also admits the tokens from [Issuer.ForEdges].
+	AtEdge bool
 	// Now is the wall clock; nil means time.Now.
 	Now func() time.Time
 }
@@ -263,6 +274,9 @@ func (v Verifier) Verify(text string) (Claims, error) {
 func (v Verifier) accept(private privateClaims, public jwt.Claims, keyID string) (Claims, error) {
 	// A verifier with an empty audience must not accept any token.
 	if v.Audience == "" || !public.Audience.Contains(v.Audience) || public.Issuer != issuer {
+		return Claims{}, ErrWrongAudience
+	}
+	if private.EdgesOnly && !v.AtEdge {
 		return Claims{}, ErrWrongAudience
 	}
 	if private.Operator == "" || len(private.Roles) == 0 || public.Expiry == nil || public.NotBefore == nil {

@@ -463,7 +463,9 @@ func (x *TrustEvent) GetAbout() string {
 }
 
 type LoginRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Return only an edge_token. This needs the admin role, and only a voter can sign one.
+	WithEdgeToken bool `protobuf:"varint,1,opt,name=with_edge_token,json=withEdgeToken,proto3" json:"with_edge_token,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -498,12 +500,22 @@ func (*LoginRequest) Descriptor() ([]byte, []int) {
 	return file_edgereel_v1_trust_proto_rawDescGZIP(), []int{6}
 }
 
+func (x *LoginRequest) GetWithEdgeToken() bool {
+	if x != nil {
+		return x.WithEdgeToken
+	}
+	return false
+}
+
 type LoginResponse struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Cluster string                 `protobuf:"bytes,1,opt,name=cluster,proto3" json:"cluster,omitempty"`
 	// The trusted CA certificates, in PEM.
-	Authorities   string        `protobuf:"bytes,2,opt,name=authorities,proto3" json:"authorities,omitempty"`
-	Nodes         []*PublicNode `protobuf:"bytes,3,rep,name=nodes,proto3" json:"nodes,omitempty"`
+	Authorities string        `protobuf:"bytes,2,opt,name=authorities,proto3" json:"authorities,omitempty"`
+	Nodes       []*PublicNode `protobuf:"bytes,3,rep,name=nodes,proto3" json:"nodes,omitempty"`
+	// A copy of the caller's token that voters reject, so that an edge cannot misuse it. It
+	// lasts at most a day, and is revoked together with the caller's token.
+	EdgeToken     string `protobuf:"bytes,4,opt,name=edge_token,json=edgeToken,proto3" json:"edge_token,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -557,6 +569,13 @@ func (x *LoginResponse) GetNodes() []*PublicNode {
 		return x.Nodes
 	}
 	return nil
+}
+
+func (x *LoginResponse) GetEdgeToken() string {
+	if x != nil {
+		return x.EdgeToken
+	}
+	return ""
 }
 
 type PublicNode struct {
@@ -1226,7 +1245,10 @@ type RevokeRequest struct {
 	Unlisted bool `protobuf:"varint,7,opt,name=unlisted,proto3" json:"unlisted,omitempty"`
 	// Whose tokens to revoke if several tenants use the holder's name: "brand", "studio",
 	// "cluster" or "all". If it is empty, an ambiguous name is refused.
-	Tenant        string `protobuf:"bytes,8,opt,name=tenant,proto3" json:"tenant,omitempty"`
+	Tenant string `protobuf:"bytes,8,opt,name=tenant,proto3" json:"tenant,omitempty"`
+	// With node: end only its rights as a voter and the renewal of its certificate, until
+	// ClusterService.AddVoter adds it again. This does nothing to an edge.
+	Decommission  bool `protobuf:"varint,9,opt,name=decommission,proto3" json:"decommission,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1315,6 +1337,13 @@ func (x *RevokeRequest) GetTenant() string {
 		return x.Tenant
 	}
 	return ""
+}
+
+func (x *RevokeRequest) GetDecommission() bool {
+	if x != nil {
+		return x.Decommission
+	}
+	return false
 }
 
 type RevokeResponse struct {
@@ -1506,12 +1535,15 @@ const file_edgereel_v1_trust_proto_rawDesc = "" +
 	"\x06person\x18\x04 \x01(\tR\x06person\x12\x16\n" +
 	"\x06reason\x18\x05 \x01(\tR\x06reason\x12\x16\n" +
 	"\x06action\x18\x06 \x01(\tR\x06action\x12\x14\n" +
-	"\x05about\x18\a \x01(\tR\x05about\"\x0e\n" +
-	"\fLoginRequest\"z\n" +
+	"\x05about\x18\a \x01(\tR\x05about\"6\n" +
+	"\fLoginRequest\x12&\n" +
+	"\x0fwith_edge_token\x18\x01 \x01(\bR\rwithEdgeToken\"\x99\x01\n" +
 	"\rLoginResponse\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12 \n" +
 	"\vauthorities\x18\x02 \x01(\tR\vauthorities\x12-\n" +
-	"\x05nodes\x18\x03 \x03(\v2\x17.edgereel.v1.PublicNodeR\x05nodes\"R\n" +
+	"\x05nodes\x18\x03 \x03(\v2\x17.edgereel.v1.PublicNodeR\x05nodes\x12\x1d\n" +
+	"\n" +
+	"edge_token\x18\x04 \x01(\tR\tedgeToken\"R\n" +
 	"\n" +
 	"PublicNode\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x16\n" +
@@ -1573,7 +1605,7 @@ const file_edgereel_v1_trust_proto_rawDesc = "" +
 	"\brotation\x18\x04 \x01(\x04R\brotation\x126\n" +
 	"\vformer_keys\x18\x05 \x03(\v2\x15.edgereel.v1.TrustKeyR\n" +
 	"formerKeys\x12#\n" +
-	"\rstopped_nodes\x18\x06 \x03(\tR\fstoppedNodes\"\xe1\x01\n" +
+	"\rstopped_nodes\x18\x06 \x03(\tR\fstoppedNodes\"\x85\x02\n" +
 	"\rRevokeRequest\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x16\n" +
 	"\x06holder\x18\x02 \x01(\tR\x06holder\x12\x1b\n" +
@@ -1582,7 +1614,8 @@ const file_edgereel_v1_trust_proto_rawDesc = "" +
 	"\x06person\x18\x05 \x01(\tR\x06person\x12\x16\n" +
 	"\x06reason\x18\x06 \x01(\tR\x06reason\x12\x1a\n" +
 	"\bunlisted\x18\a \x01(\bR\bunlisted\x12\x16\n" +
-	"\x06tenant\x18\b \x01(\tR\x06tenant\"B\n" +
+	"\x06tenant\x18\b \x01(\tR\x06tenant\x12\"\n" +
+	"\fdecommission\x18\t \x01(\bR\fdecommission\"B\n" +
 	"\x0eRevokeResponse\x120\n" +
 	"\x06tokens\x18\x01 \x03(\v2\x18.edgereel.v1.IssuedTokenR\x06tokens\"\xe7\x01\n" +
 	"\vIssuedToken\x12\x16\n" +

@@ -63,7 +63,7 @@ type Record struct {
 	// voters. That happens at RestrictEdgesAtMS at the latest.
 	EdgesRestricted   bool  `json:"edges_restricted,omitempty"`
 	RestrictEdgesAtMS int64 `json:"restrict_edges_at_ms,omitempty"`
-	// Out are the nodes that were revoked and have not joined again.
+	// Out are the nodes that were revoked or decommissioned, and have not joined again.
 	Out map[string]bool `json:"out"`
 	// Policies holds the access policy of each operator that has set one.
 	Policies map[string]signing.Policy `json:"policies,omitempty"`
@@ -213,6 +213,15 @@ func (r *Record) RevokeNode(node string) {
 	r.Nodes[node], r.Out[node] = r.Seq, true
 	delete(r.Invitations, node)
 	delete(r.Voters, node)
+}
+
+// Decommission ends a node's rights as a voter. Unlike a revoked node, it stays in Voters.
+func (r *Record) Decommission(node string) { r.Voters[node], r.Out[node] = false, true }
+
+// Decommissioned reports whether a node is out, but has not been revoked.
+func (r *Record) Decommissioned(node string) bool {
+	_, listed := r.Voters[node]
+	return listed && r.Out[node]
 }
 
 // NoteRenewed records the leaf certificate of a renewed chain and drops the expired

@@ -84,6 +84,7 @@ func newView(cfg *config.Config, from sources, now func() time.Time) *View {
 		}
 	}
 	v.verifier = tokens.Verifier(cfg.Cluster, now)
+	v.verifier.AtEdge = !cfg.HasRole(config.RoleVoter)
 	if issuer, err := tokens.Issuer(cfg.Cluster, now); err == nil {
 		issuer.Backdate = provision.TokenBackdate
 		v.Issuer = &issuer

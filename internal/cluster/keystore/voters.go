@@ -10,7 +10,7 @@ import (
 
 // Votes reports whether the trust record or node.yaml names a node as a voter. known is
 // false if they do not say what the node is. A voter that has left its Raft groups still
-// holds every key, so it counts as a voter until it is revoked.
+// holds every key, so it counts as a voter until it is decommissioned or revoked.
 func (v *View) Votes(node string) (votes, known bool) {
 	r := v.from.record
 	if r.Out[node] {

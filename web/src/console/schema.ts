@@ -232,9 +232,9 @@ export interface TrustKey { keyId: string; kind: string; state: string; sinceMs:
 export interface Invitation { node: string; region: string; role: string; address: string; replaces: string; expiresAtMs: string; used: boolean }
 export interface TrustEvent { trustSeq: string; atMs: string; by: string; person: string; reason: string; action: string; about: string }
 export interface GetTrustResponse { trustSeq: string; nodes: TrustedNode[]; keys: TrustKey[]; invitations: Invitation[]; events: TrustEvent[] }
-export interface LoginRequest {  }
+export interface LoginRequest { withEdgeToken: boolean }
 export interface PublicNode { node: string; region: string; address: string }
-export interface LoginResponse { cluster: string; authorities: string; nodes: PublicNode[] }
+export interface LoginResponse { cluster: string; authorities: string; nodes: PublicNode[]; edgeToken: string }
 export interface ListTokensRequest { holder: string; afterNumber: string }
 export interface IssuedToken { holder: string; roles: string[]; number: string; expiresAtMs: string; issuedBy: string; revoked: boolean; tenant: string; namesBrand: boolean }
 export interface ListTokensResponse { tokens: IssuedToken[]; nextAfterNumber: string }

@@ -15,6 +15,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/edgereel/edgereel/api/token"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
 )
@@ -37,14 +38,17 @@ const (
 	AnyNode Scope = iota
 	// AllVoters waits for the status of every voter.
 	AllVoters
-	// AllNodes waits for the status of every member. It is the only scope that sends an
-	// administrator's token to edges while a voter is reachable.
+	// AllNodes waits for the status of every member. An administrator reaches the edges
+	// only through [Client.Node].
 	AllNodes
 )
 
 // Options configures [Connect].
 type Options struct {
 	Scope Scope
+	// NeedsEveryNode is for a command in the scope AllNodes that must not skip a node. It sends
+	// edges an administrator's own token if the voters' release cannot sign another.
+	NeedsEveryNode bool
 	// StatusTimeout replaces the default of the same name.
 	StatusTimeout time.Duration
 	// Budget replaces the time for which one call is retried. Leave it 0 if the command calls
@@ -74,6 +78,11 @@ type Client struct {
 
 	cfg  client.Config
 	opts Options
+	// shunsEdges is set if edges must not get Token. They are then called with edgeToken
+	// through a client of their own, so that no call fails over to one.
+	shunsEdges bool
+	edgeToken  string
+	edges      *client.Client
 	// said is the last progress message.
 	said string
 	// silent lists the nodes that did not respond to, or could not serve, a request.
@@ -90,6 +99,7 @@ func Connect(ctx context.Context, file *clusterfile.File, cfg client.Config, opt
 	if err != nil {
 		return nil, err
 	}
+	c.shunsEdges = hasRole(c.Token, token.RoleAdmin) && !slices.ContainsFunc(listed, func(n clusterfile.Node) bool { return n.Edge })
 	for _, n := range listed {
 		c.Nodes = append(c.Nodes, Node{Name: n.Node, Region: n.Region, API: n.API, Admin: n.Admin})
 	}
@@ -100,6 +110,9 @@ func Connect(ctx context.Context, file *clusterfile.File, cfg client.Config, opt
 		err = c.findVoters(ctx)
 	} else {
 		err = c.survey(ctx, cmp.Or(opts.StatusTimeout, StatusTimeout))
+	}
+	if err == nil && opts.Scope == AllNodes && c.shunsEdges {
+		err = c.addEdges(ctx)
 	}
 	if err != nil {
 		c.Close()
@@ -134,8 +147,10 @@ func (c *Client) open(ctx context.Context) error {
 
 // Close closes the connections. It ignores the error, which cannot affect a command's result.
 func (c *Client) Close() {
-	if c.Client != nil {
-		_ = c.Client.Close()
+	for _, open := range []*client.Client{c.Client, c.edges} {
+		if open != nil {
+			_ = open.Close()
+		}
 	}
 }
 

@@ -38,6 +38,8 @@ type Node struct {
 	API, Admin string
 	// Unlisted means that the cluster file lacks the node.
 	Unlisted bool
+	// Edge means that the node is called with the token for edges.
+	Edge bool
 	// Status is the node's response. If it is nil, Err is the reason.
 	Status *edgereelv1.StatusResponse
 	Err    error
@@ -254,12 +256,13 @@ func (c *Client) checkNames() (renamed bool) {
 // addMembers adds the nodes that appear in the responses, and reports whether any of
 // them still has to be asked for its status. A voter is always a member, even after
 // gossip has forgotten it. Other nodes are added only in the scope AllNodes, or if they are
-// among the given hosts. The roles that a node claims in gossip do not count.
+// among the given hosts. Only that scope relies on roles, which v0.8.0 reports as a node claims them.
 func (c *Client) addMembers(hosts []string) (toAsk bool) {
 	v := c.View()
 	for _, name := range v.Names() {
 		m, votes := v.Member(name), v.Votes(name)
-		wanted := c.opts.Scope == AllNodes || votes || slices.Contains(hosts, name)
+		mayGetToken := !c.shunsEdges || slices.Contains(m.GetRoles(), "voter")
+		wanted := c.opts.Scope == AllNodes && mayGetToken || votes || slices.Contains(hosts, name)
 		if !wanted || c.has(name) || v.revoked(name) || !votes && m.GetState() == "left" {
 			continue
 		}

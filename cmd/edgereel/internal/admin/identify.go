@@ -16,7 +16,8 @@ import (
 // get a token. Their addresses come from gossip, in which an edge can lie. An edge cannot
 // pass the check by forwarding it, because the certificate must also be valid for the address.
 func (c *Client) confirmAddresses(ctx context.Context, discovered []Node, timeout time.Duration) {
-	if c.opts.Scope == AllNodes { // edges get the token anyway
+	// An upgrade must be able to restart a voter that is down, and so cannot prove its name.
+	if c.opts.NeedsEveryNode || c.opts.Scope == AllNodes && !c.shunsEdges {
 		return
 	}
 	identify := c.opts.Identify

@@ -140,6 +140,7 @@ func (j *Join) markConfigured(v View, cfg *config.Config, shards []uint32) error
 }
 
 // Join waits until the node is running, and then makes it a voter of one group after another.
+// It decommissions the replaced node, unless that keeps a vote.
 func (c *Client) Join(ctx context.Context, j *Join) (joined []Group, _ error) {
 	for c.View().Member(j.Node).GetState() != "alive" {
 		c.Tell("start the node now: edgereel node --config %s", j.path)
@@ -157,5 +158,9 @@ func (c *Client) Join(ctx context.Context, j *Join) (joined []Group, _ error) {
 		}
 		joined = append(joined, Group{shard, now})
 	}
-	return joined, nil
+	keepsVote := slices.ContainsFunc(c.View().groupsOf(j.replaces), func(group uint32) bool { return !slices.Contains(j.Groups, group) })
+	if j.replaces == "" || keepsVote || c.checkComplete() != nil {
+		return joined, nil
+	}
+	return joined, c.endRights(ctx, j.replaces)
 }

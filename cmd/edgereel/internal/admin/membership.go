@@ -18,6 +18,9 @@ import (
 // progress message.
 const progressStatusTimeout = time.Second
 
+// endRightsTimeout outlasts an election, but does not keep an operator waiting during an outage.
+const endRightsTimeout = 30 * time.Second
+
 // FindMovedShards says what to do if no replica of a shard responds.
 const FindMovedShards = "if shards have moved, update the cluster file with `edgereel cluster login`; otherwise run `edgereel doctor`"
 
@@ -50,7 +53,8 @@ func (c *Client) PlanDecommission(node string) (plan []Group, _ error) {
 	return plan, nil
 }
 
-// Decommission removes a node from all Raft groups, and returns those in which it voted.
+// Decommission removes a node from all Raft groups and ends its rights as a voter. It returns
+// the groups in which the node voted.
 func (c *Client) Decommission(ctx context.Context, node string) (left []Group, _ error) {
 	plan, err := c.PlanDecommission(node)
 	if err != nil {
@@ -64,7 +68,24 @@ func (c *Client) Decommission(ctx context.Context, node string) (left []Group, _
 		left = append(left, Group{group.Shard, remaining})
 	}
 	c.expelFromOthers(ctx, node)
-	return left, nil
+	return left, c.endRights(ctx, node)
+}
+
+// endRights ends the rights of a voter that has left its groups.
+func (c *Client) endRights(ctx context.Context, node string) error {
+	ctx, cancel := context.WithTimeout(ctx, endRightsTimeout)
+	defer cancel()
+	_, err := Ask(ctx, c, (*client.NodeCaller).Revoke, &edgereelv1.RevokeRequest{Node: node, Decommission: true})
+	if isFromOlderRelease(err) {
+		c.Tell("warning: under this cluster's release, %s keeps a voter's rights until you run `edgereel cluster revoke node %s`", node, node)
+	} else if err != nil {
+		return fmt.Errorf("%s has left its groups, but may still have a voter's rights; run `edgereel cluster decommission %s` once the release registry has a leader: %w", node, node, err)
+	}
+	return nil
+}
+
+func isFromOlderRelease(err error) bool {
+	return client.CodeOf(err) == "unknown_field" || client.CodeOf(err) == "unknown_procedure"
 }
 
 // expelFromOthers removes the node from the Raft groups in which it is not a voter. An

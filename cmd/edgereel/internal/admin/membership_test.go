@@ -25,6 +25,11 @@ type slowNode struct {
 	steps   atomic.Uint64
 	drained atomic.Value
 
+	edgereelv1connect.UnimplementedTrustServiceHandler
+
+	revokeErr error
+	revoked   atomic.Value
+
 	statusErr error
 	shardIDs  []uint32
 	modules   []*edgereelv1.ModuleStatus
@@ -61,6 +66,11 @@ func (n *slowNode) RemoveVoter(context.Context, *edgereelv1.RemoveVoterRequest) 
 		return nil, api.Refuse("no_leader", "the group has no leader now")
 	}
 	return &edgereelv1.RemoveVoterResponse{}, nil
+}
+
+func (n *slowNode) Revoke(_ context.Context, req *edgereelv1.RevokeRequest) (*edgereelv1.RevokeResponse, error) {
+	n.revoked.Store(req.GetNode())
+	return &edgereelv1.RevokeResponse{}, n.revokeErr
 }
 
 // says makes a change that has to succeed, and gives what it printed on the way.
@@ -146,4 +156,37 @@ func TestPlanDecommission_WarnsWhileANodeLacksGames(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestDecommission_SaysIfTheRightsRemain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		(&slowNode{revokeErr: api.Refuse("registry_unavailable", "the registry has no leader")}).says(t, func(c *admin.Client) error {
+			if left, err := c.Decommission(t.Context(), "c"); len(left) != 1 || err == nil || !strings.Contains(err.Error(), "may still have a voter's rights") {
+				t.Errorf("without the registry, it left %v and returned %v", left, err)
+			}
+			return nil
+		})
+		said := (&slowNode{revokeErr: api.Refuse("unknown_field", "decommission")}).says(t, func(c *admin.Client) error {
+			_, err := c.Decommission(t.Context(), "c")
+			return err
+		})
+		if !strings.Contains(said, "edgereel cluster revoke node c") {
+			t.Errorf("to a cluster of an older release, it says %q", said)
+		}
+	})
+}
+
+func TestReplace_DecommissionsANodeWithoutVotes(t *testing.T) {
+	for shard, want := range map[uint32]any{1: "c", 2: nil} { // c votes in shard 1
+		synctest.Test(t, func(t *testing.T) {
+			n := &slowNode{}
+			n.says(t, func(c *admin.Client) error {
+				_, err := c.Join(t.Context(), admin.Replacing("c", &admin.Join{Node: "d", Groups: []uint32{shard}}))
+				return err
+			})
+			if got := n.revoked.Load(); got != want {
+				t.Errorf("the replacement in shard %d decommissioned %v, want %v", shard, got, want)
+			}
+		})
+	}
 }

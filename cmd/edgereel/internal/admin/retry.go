@@ -33,7 +33,7 @@ func Ask[Req, Res any](ctx context.Context, c *Client, call func(*client.NodeCal
 // would delay every step by a full call timeout.
 func (c *Client) order() (names []string) {
 	for _, n := range c.Nodes {
-		if n.Callable() && !slices.Contains(c.silent, n.Name) {
+		if n.Callable() && !n.Edge && !slices.Contains(c.silent, n.Name) {
 			names = append(names, n.Name)
 		}
 	}

@@ -168,7 +168,7 @@ type lagReport struct {
 
 // Run prints the cluster's status.
 func (s *clusterStatus) Run(ctx context.Context, std *streams) error {
-	cluster, err := s.connect(ctx, admin.Options{Scope: admin.AllNodes})
+	cluster, err := s.connect(ctx, admin.Options{Scope: admin.AllNodes, Progress: std.err})
 	if err != nil {
 		return err
 	}

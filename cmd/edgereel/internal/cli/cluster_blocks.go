@@ -55,7 +55,7 @@ func (c *clusterBlocks) Run(ctx context.Context, std *streams) error {
 	if c.Lift != nil && *c.Lift == "" {
 		return usage("--lift needs an IP address or a listed target")
 	}
-	cluster, err := c.connect(ctx, admin.Options{Scope: admin.AllNodes})
+	cluster, err := c.connect(ctx, admin.Options{Scope: admin.AllNodes, NeedsEveryNode: true})
 	if err != nil {
 		return err
 	}

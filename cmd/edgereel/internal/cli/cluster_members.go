@@ -71,6 +71,10 @@ removal is rejected if too few of the remaining voters are up to form a quorum. 
 waits while the node is running and has the only copy of a journal segment. A running
 node is not removed if that would give one of three or more regions a shard's quorum.
 
+The node then loses a voter's rights: it gets no more keys, data or certificates unless
+you add it again. This last step needs the release registry. To invalidate the node's
+current certificate as well, use edgereel cluster revoke node.
+
 The node does not have to be running, so this also works after a lost disk or an
 abandoned join. If a group in which the node does not vote has no leader, the
 command prints a warning and continues. One replica of each shard must respond.
@@ -165,7 +169,7 @@ type clusterJoin struct {
 	changeFlags
 	Config  string   `help:"Configuration file of the joining node, on this machine." required:"" placeholder:"FILE" type:"path"`
 	Shards  []uint32 `help:"Shards to join (default: all shards in the configuration)." placeholder:"SHARD"`
-	Replace string   `help:"Remove this node from each shard once the new node votes there." placeholder:"NODE"`
+	Replace string   `help:"Remove this node from each shard once the new node votes there, and decommission it if it has no vote left." placeholder:"NODE"`
 }
 
 // Help is shown by --help.

@@ -28,7 +28,7 @@ type rollFlags struct {
 // roll prepares a rolling upgrade of all members, including edges. restart and check are
 // shell commands for one node, and may be empty. The caller closes the client.
 func (f rollFlags) roll(ctx context.Context, std *streams, to, restart, check string) (*roll.Roll, *admin.Client, error) {
-	h, err := f.connect(ctx, admin.Options{Scope: admin.AllNodes, Progress: std.err})
+	h, err := f.connect(ctx, admin.Options{Scope: admin.AllNodes, NeedsEveryNode: true, Progress: std.err})
 	if err != nil {
 		return nil, nil, err
 	}

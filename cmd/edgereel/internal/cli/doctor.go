@@ -49,7 +49,7 @@ Examples:
 
 // Run diagnoses the cluster.
 func (d *doctorCommand) Run(ctx context.Context, std *streams) error {
-	cluster, err := d.connect(ctx, admin.Options{Scope: admin.AllNodes})
+	cluster, err := d.connect(ctx, admin.Options{Scope: admin.AllNodes, Progress: std.err})
 	if err != nil {
 		return err
 	}

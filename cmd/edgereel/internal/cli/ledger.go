@@ -88,7 +88,7 @@ func (l *ledgerVerify) Run(ctx context.Context, std *streams) error {
 	if err != nil {
 		return err
 	}
-	cluster, err := l.connect(ctx, admin.Options{Scope: admin.AllNodes, StatusTimeout: verifyStatusTime})
+	cluster, err := l.connect(ctx, admin.Options{Scope: admin.AllVoters, StatusTimeout: verifyStatusTime})
 	if err != nil {
 		return err
 	}

@@ -81,7 +81,7 @@ func (s *supportBundle) Run(ctx context.Context, std *streams) (err error) {
 		}
 	}()
 	b := bundle.New(file, now)
-	if err := errors.Join(b.Add("version.txt", []byte(node.Build()+"\n")), s.cluster(ctx, b), s.host(b)); err != nil {
+	if err := errors.Join(b.Add("version.txt", []byte(node.Build()+"\n")), s.cluster(ctx, std, b), s.host(b)); err != nil {
 		return err
 	}
 	if len(b.Names) == 1 {
@@ -105,8 +105,8 @@ func (s *supportBundle) Run(ctx context.Context, std *streams) (err error) {
 }
 
 // cluster adds the doctor's findings and each node's status, metrics and profiles.
-func (s *supportBundle) cluster(ctx context.Context, b *bundle.Bundle) error {
-	cluster, err := s.connect(ctx, admin.Options{Scope: admin.AllNodes})
+func (s *supportBundle) cluster(ctx context.Context, std *streams, b *bundle.Bundle) error {
+	cluster, err := s.connect(ctx, admin.Options{Scope: admin.AllNodes, Progress: std.err})
 	if err != nil {
 		b.Lacks("the status of the nodes", err)
 		return nil

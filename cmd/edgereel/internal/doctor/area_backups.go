@@ -15,7 +15,7 @@ func BackupsOf(ctx context.Context, c *admin.Client, areas []admin.Area) map[str
 	nodes := make([]Node, len(c.Nodes))
 	var work sync.WaitGroup
 	for i, n := range c.Nodes {
-		if n.Status != nil {
+		if n.Status != nil && !n.Edge {
 			work.Go(func() { nodes[i].Backup, nodes[i].BackupErr = readBackup(ctx, c, n.Name) })
 		}
 	}

@@ -245,3 +245,50 @@ func TestEdge_LimitsConnectionsToItsMemory(t *testing.T) {
 		}
 	})
 }
+
+func TestEdge_GetsATokenThatVotersReject(t *testing.T) {
+	withStoppedEdges(t, []string{"eu-edge"}, func(c *cluster) {
+		c.scaleOut("eu-edge")
+		c.want(0, "links of eu-edge", "doctor")
+		c.want(0, "", "cluster throttled")
+		c.want(0, "eu-edge", "cluster upgrade --to 99.0.0 --dry-run")
+		c.want(0, "nodes/eu-edge/heap.pprof", "support-bundle --json --cpu-profile 0s --out "+filepath.Join(c.t.TempDir(), "bundle.tar.gz"))
+
+		ctx := loopback.Context(c.t)
+		file, err := clusterfile.Read(c.file)
+		c.must(err)
+		cfg, err := file.ClientConfig()
+		c.must(err)
+		connected, err := client.New(ctx, cfg)
+		c.must(err)
+		defer connected.Close()
+		at := func(node, token string) *client.NodeCaller {
+			caller, err := connected.Node(node, token)
+			c.must(err)
+			return caller
+		}
+		issue := func(role string) string {
+			issued, err := at("eu-1", file.OperatorToken).IssueToken(ctx, &edgereelv1.IssueTokenRequest{Holder: "ida", Roles: []string{role}, TtlSeconds: 600})
+			c.must(err)
+			return issued.GetToken()
+		}
+		request := &edgereelv1.LoginRequest{WithEdgeToken: true}
+		if _, err := at("eu-1", issue("auditor")).Login(ctx, request); client.CodeOf(err) != "wrong_role" {
+			c.t.Errorf("an auditor asks for a token: %v", err)
+		}
+		signed, err := at("eu-1", issue("admin")).Login(ctx, request)
+		c.must(err)
+		edge := at("eu-edge", signed.GetEdgeToken())
+		_, err = edge.Status(ctx)
+		c.must(err)
+		_, direct := at("eu-1", signed.GetEdgeToken()).Status(ctx)
+		if relayed := edge.Drain(ctx, "eu-1"); client.CodeOf(direct) != "token_wrong_audience" || client.CodeOf(relayed) != "token_wrong_audience" {
+			c.t.Errorf("a voter responds to the token with %v, and through the edge with %v", direct, relayed)
+		}
+		c.want(0, "", "cluster revoke holder ida --person ann")
+		patience.Until(c.t, "the copy is revoked", func() bool {
+			_, err := edge.Status(ctx)
+			return client.CodeOf(err) == "token_revoked"
+		})
+	})
+}

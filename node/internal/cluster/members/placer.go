@@ -31,6 +31,9 @@ func (s *Service) CheckVoter(node string) error {
 	if _, known := s.Roster.Gossip.Member(node); !known {
 		return api.Refuse("unknown_node", "no node %q is known", node)
 	}
+	if s.Keys.View().Record().Decommissioned(node) { // this node may be about to learn of its return
+		return api.Refuse("unavailable", "%s was decommissioned: add it again with `edgereel cluster join`", node)
+	}
 	if votes, known := s.Keys.View().Votes(node); known && !votes {
 		return api.Refuse("invalid", "%s joined as an edge or is revoked: use `edgereel cluster invite --role voter`", node)
 	}

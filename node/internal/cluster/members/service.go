@@ -57,6 +57,8 @@ type Service struct {
 	Links func() []*edgereelv1.MeshLink
 	// NotReady returns the reasons why the readiness probe fails.
 	NotReady func() []telemetry.Reason
+	// Reinstate gives a decommissioned voter its rights back.
+	Reinstate func(ctx context.Context, node string) error
 	// DrainSelf transfers all of this node's leaderships.
 	DrainSelf func(context.Context) error
 	Log       *slog.Logger
@@ -66,6 +68,9 @@ type Service struct {
 // up. The caller repeats the call until the response reports a voter.
 func (s *Service) AddVoter(ctx context.Context, req *edgereelv1.AddVoterRequest) (*edgereelv1.AddVoterResponse, error) {
 	if err := s.Placer.CheckJoin(ctx, req.GetShard(), req.GetNode(), req.GetReplaces()); err != nil {
+		return nil, err
+	}
+	if err := s.Reinstate(ctx, req.GetNode()); err != nil {
 		return nil, err
 	}
 	if err := s.place(ctx, s.Placer.Joining, req.GetShard(), req.GetNode()); err != nil {

@@ -19,7 +19,7 @@ func (s *Service) Status(ctx context.Context, req *edgereelv1.StatusRequest) (*e
 	}
 	for _, m := range s.Roster.Gossip.Members() {
 		if !s.Roster.Trusts(m.Node) {
-			m.Leads = nil
+			m.Leads, m.Roles = nil, []string{string(config.RoleEdge)} // commands send tokens by these roles
 		}
 		res.Members = append(res.Members, &edgereelv1.Member{
 			Node: m.Node, Region: m.Region, Roles: m.Roles, State: string(m.State), ApiAddress: m.Public, MeshAddress: m.Mesh,

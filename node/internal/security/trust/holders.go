@@ -61,7 +61,10 @@ func (s *Service) GetTrust(ctx context.Context, _ *edgereelv1.GetTrustRequest) (
 }
 
 // Login lists the live voters, the other live nodes, and the voters that are down.
-func (s *Service) Login(ctx context.Context, _ *edgereelv1.LoginRequest) (*edgereelv1.LoginResponse, error) {
+func (s *Service) Login(ctx context.Context, req *edgereelv1.LoginRequest) (*edgereelv1.LoginResponse, error) {
+	if req.GetWithEdgeToken() {
+		return s.edgeToken(gateway.ClaimsOf(ctx))
+	}
 	if err := s.Learn(ctx); err != nil {
 		return nil, err
 	}
@@ -80,6 +83,22 @@ func (s *Service) Login(ctx context.Context, _ *edgereelv1.LoginRequest) (*edger
 		res.Nodes = append(res.Nodes, &edgereelv1.PublicNode{Node: p.Node, Region: p.Region, Address: p.Public})
 	}
 	return res, nil
+}
+
+// edgeTokenLife is long enough for a rolling upgrade.
+const edgeTokenLife = 24 * time.Hour
+
+// edgeToken needs no quorum and logs nothing, because the copy grants less than its original.
+func (s *Service) edgeToken(caller token.Claims) (*edgereelv1.LoginResponse, error) {
+	issuer := s.Store.Issuer()
+	switch {
+	case !caller.HasRole(token.RoleAdmin):
+		return nil, api.Refuse("wrong_role", "only an administrator can get a token for edges")
+	case issuer == nil:
+		return nil, api.Refuse("not_here", "this node holds no key to issue tokens")
+	}
+	text, err := issuer.ForEdges(caller, min(edgeTokenLife, caller.Expires.Sub(s.Store.Now())))
+	return &edgereelv1.LoginResponse{EdgeToken: text}, err
 }
 
 // IssueToken issues an access token for a staff member, and adds an audit event to the

@@ -197,9 +197,9 @@ func (s *Service) admit(ctx context.Context) (err error) {
 	if !s.Registry.Leads() {
 		return nil
 	}
-	invitations := s.Store.View().Record().Invitations
-	for _, node := range slices.Sorted(maps.Keys(invitations)) {
-		if i := invitations[node].Used(); i != nil && s.alive(node) {
+	r := s.Store.View().Record()
+	for _, node := range slices.Sorted(maps.Keys(r.Invitations)) {
+		if i := r.Invitations[node].Used(); i != nil && s.alive(node) && !r.Out[node] {
 			err = errors.Join(err, s.admitOne(ctx, node, *i))
 		}
 	}

@@ -139,6 +139,9 @@ func (s *Service) renewFor(ctx context.Context, peer string, der []byte, newKey 
 		if id.Node != peer {
 			return fmt.Errorf("the certificate belongs to %s", id.Node)
 		}
+		if next.Out[peer] {
+			return fmt.Errorf("%s was decommissioned", peer)
+		}
 		if allowed = allowed || s.allowRenewal(peer, cert); !allowed {
 			return fmt.Errorf("%s has renewed its certificate too often; it can retry in a minute", peer)
 		}

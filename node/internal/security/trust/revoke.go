@@ -25,6 +25,8 @@ func (s *Service) Revoke(ctx context.Context, req *edgereelv1.RevokeRequest) (*e
 		return s.revokeHolder(ctx, e, req)
 	case !gateway.ClaimsOf(ctx).HasRole(token.RoleAdmin):
 		return nil, errOnlyOwnStaff(gateway.ClaimsOf(ctx))
+	case req.GetNode() != "" && req.GetDecommission():
+		return &edgereelv1.RevokeResponse{}, s.decommission(ctx, e, named[0])
 	case req.GetNode() != "":
 		return &edgereelv1.RevokeResponse{}, s.revokeNode(ctx, e, named[0])
 	}

@@ -19,8 +19,8 @@ import (
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
 )
 
-// Nodes maps names to fake nodes, which may also implement PlacementService. A node's address
-// is its name with the port 1. Calls to any other address get no response.
+// Nodes maps names to fake nodes, which may also implement PlacementService and TrustService. A
+// node's address is its name with the port 1. Calls to any other address get no response.
 type Nodes map[string]edgereelv1connect.ClusterServiceHandler
 
 // RoundTrip implements [client.HTTP].
@@ -34,6 +34,9 @@ func (all Nodes) RoundTrip(req *http.Request) (*http.Response, error) {
 	edgereelv1connect.RegisterClusterServiceHandler(server, node)
 	if placer, ok := node.(edgereelv1connect.PlacementServiceHandler); ok {
 		edgereelv1connect.RegisterPlacementServiceHandler(server, placer)
+	}
+	if trust, ok := node.(edgereelv1connect.TrustServiceHandler); ok {
+		edgereelv1connect.RegisterTrustServiceHandler(server, trust)
 	}
 	api.Handler(server).ServeHTTP(response, req)
 	return response.Result(), nil
