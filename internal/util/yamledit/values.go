@@ -24,11 +24,17 @@ func RequireValues(text []byte, keys ...string) error {
 func refuse(text []byte, lacksValue func(key string, value *yaml.Node) bool) error {
 	var file yaml.Node
 	_ = yaml.Unmarshal(text, &file)
-	for nodes := file.Content; len(nodes) > 0; nodes = slices.Concat(nodes[0].Content, nodes[1:]) {
-		for pair := range slices.Chunk(nodes[0].Content, 2) {
-			if nodes[0].Kind == yaml.MappingNode && lacksValue(pair[0].Value, pair[1]) {
-				return fmt.Errorf("line %d: %.64q has no value: give it one, or remove the key", pair[0].Line, pair[0].Value)
-			}
+	return refuseBelow(&file, lacksValue)
+}
+
+func refuseBelow(parent *yaml.Node, lacksValue func(key string, value *yaml.Node) bool) error {
+	for i, node := range parent.Content {
+		isKey := parent.Kind == yaml.MappingNode && i%2 == 0
+		if isKey && lacksValue(node.Value, parent.Content[i+1]) {
+			return fmt.Errorf("line %d: %.64q has no value: give it one, or remove the key", node.Line, node.Value)
+		}
+		if err := refuseBelow(node, lacksValue); err != nil {
+			return err
 		}
 	}
 	return nil
