@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/util/wait"
 	"github.com/edgereel/edgereel/node/canary"
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/node/telemetry"
@@ -85,7 +86,7 @@ func TestSuspended_WithoutTheRegistry(t *testing.T) {
 		go s.Run(t.Context(), func(context.Context) bool { return true })
 		expect := func(mode string, want bool) {
 			t.Helper()
-			time.Sleep(2 * followEvery)
+			wait.For(t.Context(), 2*followEvery)
 			if got, err := s.Suspended("reels", wallet.Hash(module), mode); got != want || err != nil {
 				t.Fatalf("mode %s: suspended is %t, %v", mode, got, err)
 			}
