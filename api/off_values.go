@@ -22,18 +22,25 @@ func keysTurnedOff(prefix string, value any) (keys []string) {
 		for _, item := range value {
 			if item, ok := item.(map[string]any); ok {
 				id := cmp.Or(item["game"], item["id"], item["currency"])
-				keys = append(keys, keysTurnedOff(fmt.Sprintf("%s%v/", prefix, id), item)...)
+				keys = append(keys, keysTurnedOff(fmt.Sprintf("%s%.128s/", prefix, fmt.Sprint(id)), item)...)
 			}
 		}
 	case map[string]any:
 		for key, item := range value {
 			key = strings.ToLower(capital.ReplaceAllString(key, "_$0"))
-			isOff, isBetsOfGame := slices.Contains([]string{"0", "false", "[]"}, fmt.Sprint(item)), key == "bets" && prefix != ""
-			if isOff && !isBetsOfGame { // those only return to the catalogue's bets
+			if isOff(item) {
 				keys = append(keys, prefix+key)
 			}
 			keys = append(keys, keysTurnedOff(prefix+key+"/", item)...)
 		}
 	}
 	return keys
+}
+
+// isOff also knows YAML's other words for false, which an untyped decoder leaves as text.
+func isOff(value any) bool {
+	if list, isList := value.([]any); isList {
+		return len(list) == 0
+	}
+	return slices.Contains([]string{"0", "false", "no", "n", "off"}, strings.ToLower(fmt.Sprint(value)))
 }

@@ -88,8 +88,8 @@ func TestReadCatalogue_Jackpots(t *testing.T) {
 
 func TestRead_NamesTheKeysThatAreTurnedOff(t *testing.T) {
 	catalogue, err := ReadCatalogue(strings.NewReader(`{bets: [{currency: EUR, max_round_cost_minor: 0, levels_minor: null}],
-games: [{game: 777, modes: [], bets: [], version: ""}, {game: b}], jackpots: [{id: gold, currency: EUR, paused: false}]}`))
-	if got := strings.Join(catalogue.GetAllowRemoval(), " "); err != nil || got != "bets/EUR/max_round_cost_minor games/777/modes jackpots/gold/paused" {
+games: [{game: 777, modes: [], bets: [], version: ""}, {game: b}], jackpots: [{id: gold, currency: EUR, paused: no}]}`))
+	if got := strings.Join(catalogue.GetAllowRemoval(), " "); err != nil || got != "bets/EUR/max_round_cost_minor games/777/bets games/777/modes jackpots/gold/paused" {
 		t.Errorf("the catalogue names %q: %v", got, err)
 	}
 	profile, err := ReadProfile(strings.NewReader("{min_cycle_ms: 0, no_feature_buy: true, presentation: {no_turbo: false}}"))

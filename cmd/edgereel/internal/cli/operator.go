@@ -230,10 +230,15 @@ func sendBrandChange(ctx context.Context, as *client.Operator, req *edgereelv1.S
 	rest := proto.CloneOf(req)
 	rest.Operator, rest.Reason, rest.Jurisdiction, rest.MinCycleMs, rest.SecondApprover = "", "", nil, nil, nil
 	if proto.Size(rest) > 0 {
+		// A large file turns off more keys than a request can list, so name only those that the node asks for.
+		allowed := req.GetAllowRemoval()
+		req.AllowRemoval = nil
 		res, err := as.SetBrand(ctx, req)
-		if client.CodeOf(err) == "unknown_field" && len(req.GetAllowRemoval()) > 0 { // v0.8.0 allows every removal
-			req.AllowRemoval = nil
-			res, err = as.SetBrand(ctx, req)
+		if client.CodeOf(err) == "invalid" {
+			refusal := err.Error()
+			if req.AllowRemoval = slices.DeleteFunc(allowed, func(name string) bool { return !strings.Contains(refusal, name) }); len(req.GetAllowRemoval()) > 0 {
+				res, err = as.SetBrand(ctx, req)
+			}
 		}
 		if client.CodeOf(err) == "unknown_field" && req.GetJackpots().GetRemoveDisplayNames() { // v0.6.0 removes them anyway
 			req.Jackpots.RemoveDisplayNames = false

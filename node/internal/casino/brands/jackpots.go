@@ -167,7 +167,7 @@ func (s *Store) changeWarnings(current, next *wallet.Operator, req *edgereelv1.S
 	case next.JackpotsHeld(s.Cluster):
 		warnings = append(warnings, "the jackpots are held since a restore, until an administrator runs `edgereel operator set "+next.Operator+" --resume-jackpots`")
 	case req.GetJackpots() == nil && (req.GetCatalogue() != nil || req.GetRemoveCatalogue()):
-		warnings = append(warnings, `the operator keeps its jackpots: to end them, set a catalogue with "jackpots: []"`)
+		warnings = append(warnings, `the operator keeps its jackpots: to end them, set a catalogue with "jackpots: []" and --allow-removal`)
 	}
 	return warnings
 }

@@ -23,7 +23,11 @@ func (s *Store) checkRemovals(current, next *wallet.Operator, req *edgereelv1.Se
 		removed = append(removed, removedFromCatalogue(before.Catalogue, after.Catalogue)...)
 	}
 	slices.Sort(removed)
-	unnamed := slices.DeleteFunc(slices.Compact(removed), func(name string) bool { return slices.Contains(req.GetAllowRemoval(), name) })
+	allowed := slices.Sorted(slices.Values(req.GetAllowRemoval()))
+	unnamed := slices.DeleteFunc(slices.Compact(removed), func(name string) bool {
+		_, named := slices.BinarySearch(allowed, name)
+		return named
+	})
 	if len(unnamed) == 0 {
 		return nil
 	}
@@ -58,12 +62,17 @@ func removedFromCatalogue(before, after *wallet.OperatorCatalogue) (names []stri
 		old, prefix := oldGames[g.Game], "games/"+g.Game+"/"
 		note(prefix+"version", old.Version != "", g.Version != "")
 		note(prefix+"modes", len(old.Modes) > 0, len(g.Modes) > 0)
-		oldBets, ownBets := byCurrency(before.Bets, old.Bets), byCurrency(g.Bets)
-		note("bets", len(oldBets) > 0, len(g.Bets)+len(after.Bets) > 0)
+		oldBets, oldOwnBets, ownBets := byCurrency(before.Bets, old.Bets), byCurrency(old.Bets), byCurrency(g.Bets)
+		hasBets := len(g.Bets)+len(after.Bets) > 0
+		note("bets", len(before.Bets) > 0, hasBets)
+		note(prefix+"bets", len(old.Bets) > 0, hasBets)
 		for currency, bets := range byCurrency(after.Bets, g.Bets) {
 			entry := "bets/" + currency + "/"
 			if _, own := ownBets[currency]; own {
 				entry = prefix + entry
+			} else if _, wasOwn := oldOwnBets[currency]; wasOwn { // the catalogue's bets may be looser
+				names = append(names, prefix+"bets")
+				continue
 			}
 			note(entry+"levels_minor", len(oldBets[currency].LevelsMinor) > 0, len(bets.LevelsMinor) > 0)
 			note(entry+"max_round_cost_minor", oldBets[currency].MaxRoundCostMinor > 0, bets.MaxRoundCostMinor > 0)

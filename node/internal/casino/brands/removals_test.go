@@ -55,3 +55,22 @@ func TestChange_RemovesOnlyWhatItNames(t *testing.T) {
 		accepts(fields)
 	}
 }
+
+func TestChange_KeepsTheBetsOfAGame(t *testing.T) {
+	const own, looser = `,"bets":[{"currency":"EUR","levels_minor":[10],"max_round_cost_minor":10}]`, `{"currency":"EUR","levels_minor":[10,50],"max_round_cost_minor":50}`
+	for _, general := range []string{"", looser} {
+		catalogue := func(ofGame string) string {
+			return `"catalogue":{"bets":[` + general + `],"games":[{"game":"lines"` + ofGame + `}]}`
+		}
+		current, err := change(t, nil, `"create":true,"jurisdiction":"MT",`+catalogue(own))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, err := change(t, current, catalogue("")+`,"allow_removal":["bets"]`); err == nil || !strings.Contains(err.Error(), "acme: games/lines/bets") {
+			t.Errorf("with the general bets [%s], an omission returned %v", general, err)
+		}
+		if _, err := change(t, current, catalogue("")+`,"allow_removal":["games/lines/bets"]`); err != nil {
+			t.Errorf("with the general bets [%s], a removal returned %v", general, err)
+		}
+	}
+}
