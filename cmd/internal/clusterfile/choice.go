@@ -18,12 +18,27 @@ import (
 type choices struct {
 	// Files are the cluster files that have been the default.
 	Files []string `json:"files"`
-	// Chosen is the file of the latest login or use, and Terminal is where that command ran.
-	Chosen   string `json:"chosen"`
-	Terminal int    `json:"terminal"`
+	// Terminals has the latest login or use of each recent terminal, oldest first.
+	Terminals []choice `json:"terminals"`
 }
 
-const choicesFile = "choices.json"
+type choice struct {
+	Terminal int    `json:"terminal"`
+	File     string `json:"file"`
+}
+
+func (c choice) isOwn() bool { return c.Terminal == terminal() }
+
+const (
+	choicesFile  = "choices.json"
+	maxTerminals = 100
+	advice       = "run `edgereel cluster use` with one of these files, pass --cluster, or set " + EnvName
+)
+
+func (c *choices) choose(path string) {
+	c.Terminals = append(slices.DeleteFunc(c.Terminals, choice.isOwn), choice{terminal(), path})
+	c.Terminals = c.Terminals[max(0, len(c.Terminals)-maxTerminals):]
+}
 
 func readChoices() (c choices) {
 	if path, err := cacheFile(choicesFile); err == nil {
@@ -72,10 +87,20 @@ func (f *File) CheckChosen() error {
 		return fmt.Errorf("%s is empty: set it to a cluster, or unset it to use the default, %s", EnvName, f)
 	}
 	c := readChoices()
-	if c.Chosen == f.Path && c.Terminal == terminal() {
-		return nil
+	if i := slices.IndexFunc(c.Terminals, choice.isOwn); i >= 0 {
+		path := c.Terminals[i].File
+		if chosen, err := Read(path); err == nil && f.sameCluster(chosen) {
+			return nil
+		} else if !devname.Is(f.Cluster()) {
+			return fmt.Errorf("this terminal chose %s, but the default is now the cluster %s: %s", path, f, advice)
+		}
 	}
-	files := c.Files
+	return f.CheckOnlyCandidate()
+}
+
+// CheckOnlyCandidate returns an error if a terminal that has chosen no cluster could mean another one.
+func (f *File) CheckOnlyCandidate() error {
+	files := readChoices().Files
 	names, _ := Names() // there are none without a configuration directory
 	for _, name := range names {
 		path, _ := Named(name) // Names has checked the name
@@ -90,7 +115,7 @@ func (f *File) CheckChosen() error {
 		mayHaveStopped := devname.Is(other.Cluster()) && !inDevDirectory(path)
 		bothSandboxes := devname.Is(other.Cluster()) && devname.Is(f.Cluster())
 		if !mayHaveStopped && !bothSandboxes && !f.sameCluster(other) {
-			return fmt.Errorf("this terminal has not chosen between the cluster %s and the cluster %s: run `edgereel cluster use` with one of these files, pass --cluster, or set %s", f, other, EnvName)
+			return fmt.Errorf("this terminal has not chosen between the cluster %s and the cluster %s: %s", f, other, advice)
 		}
 	}
 	return nil

@@ -272,7 +272,7 @@ func setDefault(path string, chosen bool) error {
 	}
 	c := readChoices()
 	if chosen {
-		c.Chosen, c.Terminal = path, terminal()
+		c.choose(path)
 	}
 	note, err := cacheFile(defaultFile)
 	if err == nil {

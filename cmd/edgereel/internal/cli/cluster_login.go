@@ -18,6 +18,7 @@ import (
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/admin"
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
+	"github.com/edgereel/edgereel/internal/util/devname"
 )
 
 // newTicket bundles a login or join token with the cluster's current node addresses and
@@ -186,10 +187,12 @@ func keepEarlierLogin(login *clusterfile.File) error {
 	}
 	was, _ := token.Peek(old.OperatorToken) // without a token, it counts as expired
 	is, err := token.Peek(login.OperatorToken)
-	if was.Operator == is.Operator && was.Subject == is.Subject {
+	sameHolder := was.Operator == is.Operator && was.Subject == is.Subject
+	sameKind := devname.Is(old.Cluster()) == devname.Is(login.Cluster()) // a restored cluster has a new name
+	if sameHolder && sameKind {
 		*login = *old
 	} else if time.Now().Before(was.Expires) {
-		return fmt.Errorf("the login was not saved, because %s has a token of %s: %s", login.Path, was.Holder(), advice)
+		return fmt.Errorf("the login was not saved, because %s has a token of %s for %s: %s", login.Path, was.Holder(), old.Cluster(), advice)
 	}
 	return err
 }

@@ -89,14 +89,17 @@ func (w *workstation) startDev(cluster string) string {
 	return path
 }
 
-// changeTerminal attributes the latest choice to another terminal.
+// changeTerminal swaps this terminal with another one, so a second call returns to the first.
 func (w *workstation) changeTerminal() {
 	cache, err := os.UserCacheDir()
 	w.must(err)
 	path, choices := filepath.Join(cache, "edgereel", "choices.json"), map[string]any{}
 	text, err := os.ReadFile(path)
 	w.must(errors.Join(err, json.Unmarshal(text, &choices)))
-	choices["terminal"] = -1
+	for _, choice := range choices["terminals"].([]any) {
+		choice := choice.(map[string]any)
+		choice["terminal"] = -choice["terminal"].(float64)
+	}
 	text, err = json.Marshal(choices)
 	w.must(errors.Join(err, os.WriteFile(path, text, 0o600)))
 }
@@ -122,6 +125,21 @@ func TestTarget_IsNamedAndChosen(t *testing.T) {
 			w.login("acme", sandbox)
 			w.login("live", "prod")
 			w.must(os.Remove(path))
+			w.changeTerminal()
+		}},
+		{"another terminal leaves a stopped sandbox", refused, func(w *workstation) {
+			path := w.startDev(sandbox)
+			w.login("acme", sandbox)
+			w.must(os.Remove(path))
+			w.changeTerminal()
+			w.login("live", "prod")
+			w.changeTerminal()
+		}},
+		{"two terminals choose the same", "prod", func(w *workstation) {
+			w.startDev(sandbox)
+			w.login("ann", "prod")
+			w.changeTerminal()
+			w.login("ben", "prod")
 			w.changeTerminal()
 		}},
 		{"another terminal leaves staging", refused, func(w *workstation) { w.login("staging", "staging"); w.login("live", "prod"); w.changeTerminal() }},

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/edgereel/edgereel/internal/util/termtext"
 )
 
 // show prints a timestamped event about a node.
@@ -57,7 +59,11 @@ func (c *cluster) showGuide(took time.Duration, site *web) {
 	} else {
 		fmt.Fprintf(w, "  players       %s, funded once with %d.%02d %s each\n", strings.Join(players, ", "), fundingMinor/100, fundingMinor%100, currency)
 	}
-	fmt.Fprintf(w, "\nTry next, in a second terminal:\n  %s play --game %s --rounds 200\n", c.self(), game)
+	fmt.Fprintln(w, "\nTry next, in a second terminal:")
+	if c.file.CheckOnlyCandidate() != nil {
+		fmt.Fprintf(w, "  %s cluster use %s    # you also have a live cluster\n", c.self(), termtext.ShellWord(c.l.clusterFile()))
+	}
+	fmt.Fprintf(w, "  %s play --game %s --rounds 200\n", c.self(), game)
 	fmt.Fprintf(w, "  kill -9 %d    # take down %s during play\n", c.nodes[0].pid, sites[0].region)
 	if c.o.Reports {
 		fmt.Fprintf(w, "  %s report revenue --by game\n", c.self())
