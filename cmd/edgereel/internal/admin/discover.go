@@ -290,6 +290,11 @@ func (c *Client) dropRevoked() {
 	c.Nodes = slices.DeleteFunc(c.Nodes, func(n Node) bool { return v.revoked(n.Name) })
 }
 
+// HasHeardOf reports whether the cluster file or a responding node has a node of that name, even a former one.
+func (c *Client) HasHeardOf(name string) bool {
+	return c.has(name) || slices.Contains(c.View().Names(), name) || c.View().revoked(name)
+}
+
 func (c *Client) has(name string) bool {
 	return slices.ContainsFunc(c.Nodes, func(n Node) bool { return n.Name == name })
 }

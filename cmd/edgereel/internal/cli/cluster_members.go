@@ -95,6 +95,8 @@ func (d *clusterDecommission) Run(ctx context.Context, std *streams) error {
 	defer h.Close()
 	ctx, cancel := context.WithTimeout(ctx, d.Within)
 	defer cancel()
+	// An unknown node is removed all the same, because gossip forgets one whose join was abandoned.
+	known := h.HasHeardOf(d.Node)
 	var groups []admin.Group
 	if d.DryRun {
 		groups, err = h.PlanDecommission(d.Node)
@@ -103,6 +105,10 @@ func (d *clusterDecommission) Run(ctx context.Context, std *streams) error {
 	}
 	if err != nil {
 		return err
+	}
+	if !known {
+		noteNoChange(ctx)
+		return fmt.Errorf("no voter was removed, because the cluster knows no node %q: check the name with `edgereel cluster status`", d.Node)
 	}
 	report := newMembersReport(d.Node, "", groups)
 	if d.JSON {

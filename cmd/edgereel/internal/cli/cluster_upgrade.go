@@ -258,6 +258,8 @@ func (c *clusterActivate) Run(ctx context.Context, std *streams) error {
 	result := "The cluster follows the rules of %s.\n"
 	if c.asks(config.ApprovalsByToken) {
 		result += tokensRequired + "\n"
+	} else if c.asks(config.ApprovalsByName) {
+		result += "Dual approval accepts unverified names. The next activation asks again, unless node.yaml has \"approvals: by-name\".\n"
 	}
 	if c.DrawAlgorithm != nil {
 		result += "New seeds use draw algorithm 2.\n"

@@ -85,7 +85,7 @@ func (p *playerExclude) Run(ctx context.Context, std *streams) error {
 	if err := list.verdict(p.AllowSimilar); err != nil {
 		return err
 	}
-	if mayBeUnknown := p.AllowUnknownPlayer || p.AllowSimilar; report.WithoutWallet > 0 && !mayBeUnknown {
+	if report.WithoutWallet > 0 && !p.AllowUnknownPlayer {
 		fmt.Fprintf(std.err, "%d of the ids have no wallet in the cluster of %s, so their exclusions stop nobody yet.\n"+
 			"Check the cluster and the ids. If the list includes people who have never played here, pass --allow-unknown-player.\n", report.WithoutWallet, file.Path)
 		return errVerdict

@@ -133,7 +133,7 @@ func (r *exclusionReport) print(to io.Writer) error {
 		}
 	}
 	if slices.ContainsFunc(r.Doubtful, doubtfulID.probablyChanged) {
-		fmt.Fprintln(out, "Export the ids as text, and load the list again. If similar ids are different people, pass --allow-similar.")
+		fmt.Fprintln(out, "Export the ids as text, and load the list again. If similar ids are different people, pass --allow-similar and --allow-unknown-player.")
 	}
 	if r.NotCompared != "" {
 		fmt.Fprintf(out, "The ids could not be checked for a spreadsheet's changes, so load the list again later: %s\n", r.NotCompared)

@@ -41,7 +41,7 @@ func (p *reportPrinter) addCoverage(c *edgereelv1.ReportCoverage) error {
 func (p *reportPrinter) finish() error {
 	c := p.coverage
 	lacksRows := len(c.GetDeletedDays()) > 0 || p.rows == 0 && c.GetToDay() == "" && c.GetDetailsFromDay() != ""
-	isBehind := c.GetProvisional() && c.GetToDay() != "" && time.Since(time.UnixMilli(c.GetWatermarkMs())) > maxReportLag
+	isBehind := c.GetProvisional() && time.Since(time.UnixMilli(c.GetWatermarkMs())) > maxReportLag
 	lacksRows = lacksRows || isBehind || c.GetMissingRecords() > 0
 	out, text := p.std.out, describeCoverage(c)
 	switch {

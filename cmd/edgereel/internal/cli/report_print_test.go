@@ -67,6 +67,7 @@ func TestReportPrinter_Coverage(t *testing.T) {
 		"written off, as JSON":    {reportPrinter{asJSON: true}, []*coverage{{FromDay: day, ToDay: day, MissingRecords: 3}}, "{", "3 journal records", errUnproved.Error()},
 		"current":                 {pages: readUpTo(time.Now().Add(-2 * time.Minute)), stdout: "No activity. Provisional for"},
 		"far behind":              {pages: readUpTo(time.Now().Add(-time.Hour)), stdout: "Provisional for", err: errUnproved.Error()},
+		"a search far behind":     {pages: []*coverage{{Provisional: true, WatermarkMs: time.Now().Add(-time.Hour).UnixMilli()}}, stdout: "All shards have been read", err: errUnproved.Error()},
 		"a shard is unread":       {reportPrinter{asJSON: true}, readUpTo(time.UnixMilli(0)), "{", "may be too low", errUnproved.Error()},
 		"a search after pruning":  {pages: []*coverage{{DetailsFromDay: day}}, stdout: "Some shards have not been read yet. The database no longer has", err: errUnproved.Error()},
 		"restated": {

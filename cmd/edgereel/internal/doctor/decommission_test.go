@@ -61,7 +61,10 @@ func TestDecommission_EndsRenewals(t *testing.T) {
 	tier.CI(t)
 	loopback.Simulate(t, func(t *testing.T) {
 		c := startCluster(t, threeRegions)
+		c.want(1, "", "cluster decommission ap1")
 		c.want(0, "", "cluster decommission ap-1")
+		c.want(0, "is not a voter", "cluster decommission ap-1")
+		c.want(1, "invite another voter", "cluster activate --dry-run") // ap-1 still runs, but is no member
 		c.want(0, "", "cluster rotate authority --person ann")
 		var trust struct {
 			Events []struct{ Action, About string }

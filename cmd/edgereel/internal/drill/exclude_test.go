@@ -65,7 +65,7 @@ func TestPlayerExclude_ListFromASpreadsheet(t *testing.T) {
 		wantBlocked("1277003", "newcomer")
 		wantOutput(cli.ExitVerdict, command("77001", "--allow-unknown-player"), `NOT EXCLUDED: "0077001"`)
 		wantOutput(0, command("newcomer|1277003", "--allow-unknown-player"), "Players excluded: 2 (1 without a wallet).\n")
-		wantOutput(0, command("77001", "--allow-similar"), `NOT EXCLUDED: "0077001"`)
+		wantOutput(0, command("77001", "--allow-similar", "--allow-unknown-player"), `NOT EXCLUDED: "0077001"`)
 		run(t, cli.ExitUsage, command("user|1.23457E+11", "--allow-similar")...)
 		var long strings.Builder
 		for i := range 1000 {

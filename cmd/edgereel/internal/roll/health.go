@@ -165,7 +165,8 @@ func (n node) keepsRegistry() bool { return slices.Contains(n.GetRegistry().GetV
 
 // knows returns the voters and live members that the node reports.
 func (n node) knows() []string {
-	names := n.alive()
+	// A decommissioned voter may still be running.
+	names := slices.DeleteFunc(n.alive(), func(name string) bool { return slices.Contains(n.GetRevokedNodes(), name) })
 	if n.keepsRegistry() {
 		names = append(names, n.GetRegistry().GetVoters()...)
 	}
