@@ -124,7 +124,7 @@ func TestReports(t *testing.T) {
 	wantReport(t, studio("revenue --by game"), 0, "comet-spins")
 	wantReport(t, studio("large-wins"), 1, "wrong_role")
 	wantReport(t, studio("rtp --game comet-spin"), 1, "unknown_game")
-	wantReport(t, c.reportsAs("ci --role studio")("revenue --by game"), 0, "No activity")
+	wantReport(t, c.reportsAs("ci --role studio --all-studios")("revenue --by game"), 0, "No activity")
 
 	_, err := openDatabase(t, "sqlite", filepath.Join(c.dir, "dev-analytics", "analytics.db")).ExecContext(t.Context(), "DELETE FROM transactions WHERE transaction_id = '=1+1'")
 	if err != nil {
