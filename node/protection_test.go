@@ -41,7 +41,7 @@ func (c *cluster) testProtection(t *testing.T) {
 			t.Fatalf("%s: {%v}, %v", key, res, err)
 		}
 	}
-	res, err := ops.UnblockPlayer(ctx, &edgereelv1.UnblockPlayerRequest{Player: "pia", Key: "over", Person: "ann", Reason: "r"})
+	res, err := ops.UnblockPlayer(ctx, &edgereelv1.UnblockPlayerRequest{Player: "pia", Key: "over", BlockId: "freeze", Person: "ann", Reason: "r"})
 	must(t, err)
 	if b := res.GetWallets()[0].GetBlock(); b.GetWithdrawals() || !b.GetDeposits() || b.GetReason() != "exclude" {
 		t.Errorf("after the unblock: {%v}", res)

@@ -110,7 +110,8 @@ func (b *signingBrand) freezes(t *testing.T) {
 	if len(left.GetBlocks()) != 2 || !left.GetWallets()[0].GetBlock().GetWithdrawals() {
 		t.Errorf("want both freezes, got %v", left)
 	}
-	endsWith(t, "", b.signed.UnblockPlayer, unblockOfCleo("all", ""))
+	endsWith(t, "unknown_block", b.signed.UnblockPlayer, unblockOfCleo("all", ""))
+	endsWith(t, "", b.signed.UnblockPlayer, unblockOfCleo("named", "unnamed"))
 	if left = endsWith(t, "", b.signed.UnblockPlayer, unblockOfCleo("last", "aml")); len(left.GetBlocks()) != 0 {
 		t.Errorf("want no blocks, got %v", left)
 	}

@@ -83,7 +83,7 @@ func newFeedSinks(h *hosts, databaseURL string, webhookKinds ...string) *feedSin
 
 // configure writes the service's settings for the current cluster, and issues its token.
 func (s *feedSinks) configure(tokenFlags ...string) {
-	if len(tokenFlags) == 0 && s.bin == program(s.t) { // releases up to v0.8.0 lack the flag
+	if !slices.Contains(tokenFlags, "--operator") && s.bin == program(s.t) { // releases up to v0.8.0 lack the flag
 		tokenFlags = append(tokenFlags, "--all-brands")
 	}
 	token := s.ok(s.run(append([]string{"cluster", "token", "analytics", "--role", "auditor"}, tokenFlags...)...))
