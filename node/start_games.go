@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"crypto/sha256"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -159,6 +160,9 @@ func (n *Node) startGames() error {
 	repeatsRound := n.opts.PreviewDraws != nil // which may be the largest win
 	suspend := n.cfg.HasRole(config.RoleVoter) && !repeatsRound
 	n.alarms = &alarms.Service{Registry: n.registry, Blobs: n.blobs, Suspend: suspend, Metrics: n.tel.Metrics, Log: n.log}
+	for _, g := range n.opts.Games {
+		n.alarms.Builtin = append(n.alarms.Builtin, sha256.Sum256(g.Wasm))
+	}
 	n.secrecy = &review.Secrecy{Registry: n.registry.State, Modules: n.releases, Blobs: n.blobs}
 	n.games = catalog.Games{
 		Config: &n.cfg, Replicas: n.servingReplicas, Registry: n.registry, Releases: n.releases, Blobs: n.blobs, Modules: n.releases.Builtins(),

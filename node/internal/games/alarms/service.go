@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -43,6 +44,8 @@ type Service struct {
 	Blobs    *blobs.Store
 	// Suspend is false on an edge, which decides no rounds, and in a preview that repeats one round.
 	Suspend bool
+	// Builtin lists the modules of the built-in games, which have no report and so get no alarms.
+	Builtin []wallet.Hash
 	Metrics Metrics
 	Log     *slog.Logger
 
@@ -56,7 +59,7 @@ var errStarting = errors.New("the node has not read the suspended modes yet")
 // Suspended reports whether a mode takes no new rounds. It does not block. It fails while a
 // restarted node's registry may still lack a suspension.
 func (s *Service) Suspended(game string, module wallet.Hash, mode string) (bool, error) {
-	if s.Suspend && !s.registryCurrent.Load() {
+	if s.Suspend && !s.registryCurrent.Load() && !slices.Contains(s.Builtin, module) {
 		return false, errStarting
 	}
 	state := s.Registry.State()

@@ -83,6 +83,13 @@ func TestSuspended_WithoutTheRegistry(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, module := liveRelease(t)
 		s := &Service{Registry: r, Suspend: true, Metrics: noMetrics{}, Log: slog.New(slog.DiscardHandler)}
+		s.Builtin = []wallet.Hash{{9}}
+		if _, err := s.Suspended("reels", wallet.Hash(module), "base"); !errors.Is(err, errStarting) {
+			t.Errorf("a studio's game does not wait for the registry: %v", err)
+		}
+		if _, err := s.Suspended("lines", s.Builtin[0], "base"); err != nil {
+			t.Errorf("a built-in game waits for the registry: %v", err)
+		}
 		go s.Run(t.Context(), func(context.Context) bool { return true })
 		expect := func(mode string, want bool) {
 			t.Helper()
