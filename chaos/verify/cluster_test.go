@@ -319,7 +319,7 @@ func (w *world) service(name string) *audit.Service {
 	s := &audit.Service{
 		Node: name, Modules: modules(w.games.loaded), Seeds: w.seeds, Operator: func(context.Context) string { return w.operator },
 		Replicas: []audit.Replica{{Shard: 1, State: w.copies[name], Journal: w.copies[name]}},
-		Tree:     func(uint32) *tree.Tree { return w.copies[name].tree }, Keys: voterKey(name),
+		Tree:     func(uint32) *tree.Tree { return w.copies[name].tree }, Keys: voterKey(name), HidesDraws: func(wallet.Hash) bool { return false },
 	}
 	if w.extend != nil {
 		w.extend(s)

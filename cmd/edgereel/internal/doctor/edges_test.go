@@ -268,7 +268,7 @@ func TestEdge_GetsATokenThatVotersReject(t *testing.T) {
 			return caller
 		}
 		issue := func(role string) string {
-			issued, err := at("eu-1", file.OperatorToken).IssueToken(ctx, &edgereelv1.IssueTokenRequest{Holder: "ida", Roles: []string{role}, TtlSeconds: 600})
+			issued, err := at("eu-1", file.OperatorToken).IssueToken(ctx, &edgereelv1.IssueTokenRequest{Holder: "ida", Roles: []string{role}, AllBrands: true, TtlSeconds: 600})
 			c.must(err)
 			return issued.GetToken()
 		}
