@@ -83,7 +83,8 @@ func newFeedSinks(h *hosts, databaseURL string, webhookKinds ...string) *feedSin
 
 // configure writes the service's settings for the current cluster, and issues its token.
 func (s *feedSinks) configure(tokenFlags ...string) {
-	if !slices.Contains(tokenFlags, "--operator") && s.bin == program(s.t) { // releases up to v0.8.0 lack the flag
+	hasFlag := strings.Contains(s.runAny("cluster", "token", "--help").stdout, "--all-brands") // releases up to v0.8.0 lack it
+	if hasFlag && !slices.Contains(tokenFlags, "--operator") {
 		tokenFlags = append(tokenFlags, "--all-brands")
 	}
 	token := s.ok(s.run(append([]string{"cluster", "token", "analytics", "--role", "auditor"}, tokenFlags...)...))

@@ -159,7 +159,8 @@ func (c *Client) Join(ctx context.Context, j *Join) (joined []Group, _ error) {
 		joined = append(joined, Group{shard, now})
 	}
 	keepsVote := slices.ContainsFunc(c.View().groupsOf(j.replaces), func(group uint32) bool { return !slices.Contains(j.Groups, group) })
-	if j.replaces == "" || keepsVote || c.checkComplete() != nil {
+	mayHaveUnseenVotes := c.checkComplete() != nil
+	if j.replaces == "" || keepsVote || mayHaveUnseenVotes {
 		return joined, nil
 	}
 	return joined, c.endRights(ctx, j.replaces)
