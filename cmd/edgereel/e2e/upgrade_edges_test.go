@@ -41,8 +41,8 @@ func TestLong_UpgradeRestrictsEdges(t *testing.T) {
 	h.join("eu-e1", "edge")
 	h.join("us-e1", "edge")
 	voters := []string{"eu-1", "us-1", "ap-2"}
+	p := h.playAt([]string{"eu-e1", "us-e1"}) // this build cannot tell whether a brand of v0.2.0 is for tests
 	h.bin = current
-	p := h.playAt([]string{"eu-e1", "us-e1"})
 	startAs := func(node, bin string) {
 		h.bin = bin
 		h.start(node)
