@@ -161,7 +161,7 @@ func (c *Client) Join(ctx context.Context, j *Join) (joined []Group, _ error) {
 	keepsVote := slices.ContainsFunc(c.View().groupsOf(j.replaces), func(group uint32) bool { return !slices.Contains(j.Groups, group) })
 	mayHaveUnseenVotes := c.checkComplete() != nil
 	if j.replaces == "" || keepsVote || mayHaveUnseenVotes {
-		return joined, nil
+		return joined, nil //nolint:nilerr // the join is done, and only the decommission must wait
 	}
 	return joined, c.endRights(ctx, j.replaces)
 }
