@@ -98,7 +98,7 @@ func (w *workstation) changeTerminal() {
 	w.must(errors.Join(err, json.Unmarshal(text, &choices)))
 	for _, choice := range choices["terminals"].([]any) {
 		choice := choice.(map[string]any)
-		choice["terminal"] = -choice["terminal"].(float64)
+		choice["terminal"] = -1 - choice["terminal"].(float64) // a session that began outside a container has the id 0
 	}
 	text, err = json.Marshal(choices)
 	w.must(errors.Join(err, os.WriteFile(path, text, 0o600)))
