@@ -29,8 +29,7 @@ const holdFile = "upgrade.held"
 type Hold struct {
 	DataDir string
 	Groups  *atomic.Pointer[[]*consensus.Group]
-	// ApprovalsUnchosen reports whether the cluster accepts approvers' names only by default. It is
-	// not called before Groups is set.
+	// ApprovalsUnchosen reports whether the cluster accepts approvers' names only by default.
 	ApprovalsUnchosen func() bool
 
 	released atomic.Bool

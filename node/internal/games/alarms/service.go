@@ -51,7 +51,7 @@ type Service struct {
 
 	registryCurrent atomic.Bool
 	limits          sync.Map // by the digest of the report
-	found           sync.Map // the reason for each registry.RaiseAlarm that this node has reported
+	found           sync.Map // the reason for each registry.RaiseAlarm of this node that the registry still lacks
 }
 
 var errStarting = errors.New("the node has not read the suspended modes yet")
@@ -62,16 +62,16 @@ func (s *Service) Suspended(game string, module wallet.Hash, mode string) (bool,
 	if s.Suspend && !s.registryCurrent.Load() && !slices.Contains(s.Builtin, module) {
 		return false, errStarting
 	}
-	state := s.Registry.State()
-	// A node that is cut off from the registry acts on its own evidence.
+	// A node that is cut off from the registry acts on its own evidence. It reads the registry last,
+	// because a finding is deleted once the registry has it.
 	for key := range s.found.Range {
 		if op := key.(registry.RaiseAlarm); op.Suspend && op.Game == game && op.Mode == mode {
-			if r := state.Release(game, op.Version); r != nil && r.Module == registry.Digest(module) && op.Escalates(r.Alarm(mode)) {
+			if r := s.Registry.State().Release(game, op.Version); r != nil && r.Module == registry.Digest(module) && op.Escalates(r.Alarm(mode)) {
 				return true, nil
 			}
 		}
 	}
-	return state.Suspended(game, registry.Digest(module), mode), nil
+	return s.Registry.State().Suspended(game, registry.Digest(module), mode), nil
 }
 
 // Run publishes the registry's alarms as metrics until ctx is done. It also records this node's findings
@@ -140,6 +140,7 @@ func (s *Service) raise(ctx context.Context, op registry.RaiseAlarm, reason stri
 	op.Suspend = s.Suspend && op.Kind == registry.Overpays
 	state := s.Registry.State()
 	if r := state.Release(op.Game, op.Version); r == nil || !op.Escalates(r.Alarm(op.Mode)) {
+		s.found.Delete(op)
 		return
 	}
 	// The log and the counter work even if the registry cannot record the alarm.

@@ -113,5 +113,8 @@ func TestSuspended_WithoutTheRegistry(t *testing.T) {
 			t.Fatal(err)
 		}
 		expect("base", false)
+		for op := range s.found.Range {
+			t.Errorf("every new round still examines the recorded alarm %+v", op)
+		}
 	})
 }
