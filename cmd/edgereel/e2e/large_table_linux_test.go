@@ -176,7 +176,7 @@ func (x *tableTrial) pushWithInterruption() {
 		return err == nil && info.Size() > x.bytes/4 || first.ended()
 	})
 	first.end(x.t, syscall.SIGKILL)
-	progress := x.measure("push", args...).stderr
+	_, progress, _ := strings.Cut(x.measure("push", args...).stderr, "\n") // the first line names the cluster
 	var fromMiB int64
 	if _, err := fmt.Sscanf(progress, "upload, %d of", &fromMiB); err != nil || fromMiB < x.bytes/4>>20 {
 		x.t.Errorf("the push did not resume:\n%s", progress)
