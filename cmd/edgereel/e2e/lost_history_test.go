@@ -49,7 +49,7 @@ func TestLong_LostSegment(t *testing.T) {
 	h.upgrade(programRelease, current, "1s", false)
 	for i, old := range founders {
 		if i == 1 { // the first replacement installs a snapshot in the old format
-			await(0, "", "cluster activate") // once gossip has dropped the replaced node
+			await(0, "", "cluster activate --approvals by-name") // once gossip has dropped the replaced node
 			h.ok(h.run("play", "--game", "harbor-lines", "--rounds", "1500", "--players", "12"))
 		}
 		h.join(regionOf(old)+"-2", "voter", "--replace", old)
