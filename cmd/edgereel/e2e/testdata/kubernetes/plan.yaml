@@ -1,4 +1,5 @@
 cluster: prod
+approvals: by-token
 operators: [{id: acme, jurisdiction: MT}]
 nodes:
   - {node: eu-1, region: eu, zone: a, address: "192.0.2.11:7443"}
