@@ -53,7 +53,7 @@ type nodeState struct {
 	up        bool
 	silent    int
 	restartAt time.Time
-	leads     []uint32
+	leads     view
 }
 
 func newCluster(o Options, l layout) *cluster {

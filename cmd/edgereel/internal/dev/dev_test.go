@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net"
 	"os"
 	"path/filepath"
@@ -431,7 +432,8 @@ func TestNewest_BelievesTheHighestTerm(t *testing.T) {
 		nil,
 		{1: {"ap-south-1", 5}, 2: {"", 9}, 3: {"ap-south-1", 1}},
 	})
-	if !slices.Equal(got["ap-south-1"], []uint32{1, 3}) || !slices.Equal(got["us-east-1"], []uint32{2}) || len(got) != 2 {
+	want := map[string]view{"ap-south-1": {1: {"ap-south-1", 5}, 3: {"ap-south-1", 1}}, "us-east-1": {2: {"us-east-1", 2}}}
+	if !maps.EqualFunc(got, want, maps.Equal) {
 		t.Errorf("leads %v", got)
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"net/http"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -20,9 +19,8 @@ const (
 // pollResult is the result of polling all nodes once.
 type pollResult struct {
 	nodes [len(sites)]nodePoll
-	// leads maps each node to the shards that it leads. If nodes disagree about a
-	// leader, the highest Raft term wins.
-	leads map[string][]uint32
+	// leads has the shards that each node leads.
+	leads map[string]view
 }
 
 type nodePoll struct {
@@ -99,7 +97,7 @@ func askLeads(ctx context.Context, caller *client.NodeCaller) view {
 
 // newest returns the shards that each node leads. If the views disagree, the highest
 // Raft term wins, because a partitioned node may still report an old leader.
-func newest(views []view) map[string][]uint32 {
+func newest(views []view) map[string]view {
 	best := view{}
 	for _, v := range views {
 		for shard, l := range v {
@@ -108,12 +106,12 @@ func newest(views []view) map[string][]uint32 {
 			}
 		}
 	}
-	leads := map[string][]uint32{}
+	leads := map[string]view{}
 	for shard, l := range best {
-		leads[l.node] = append(leads[l.node], shard)
-	}
-	for _, shards := range leads {
-		slices.Sort(shards)
+		if leads[l.node] == nil {
+			leads[l.node] = view{}
+		}
+		leads[l.node][shard] = l
 	}
 	return leads
 }

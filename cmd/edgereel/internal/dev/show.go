@@ -2,6 +2,7 @@ package dev
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -81,14 +82,16 @@ func (c *cluster) compareLeads(seen pollResult) {
 	}
 	for i, s := range sites {
 		n := &c.nodes[i]
-		leads := seen.leads[s.node]
-		if !n.up || slices.Equal(leads, n.leads) {
+		if !n.up {
 			continue
 		}
-		gained := slices.ContainsFunc(leads, func(shard uint32) bool { return !slices.Contains(n.leads, shard) })
+		leads := seen.leads[s.node]
+		shards := slices.Sorted(maps.Keys(leads))
+		// Terms are compared too, because a shard can leave a node and return between two polls.
+		elected := slices.ContainsFunc(shards, func(shard uint32) bool { return leads[shard] != n.leads[shard] })
 		n.leads = leads
-		if gained && c.lostOne {
-			c.show(s.node, "leads %s", shardList(leads))
+		if elected && c.lostOne {
+			c.show(s.node, "leads %s", shardList(shards))
 		}
 	}
 }
