@@ -434,9 +434,12 @@ func (x *OpenClaimedRequest) GetCurrency() string {
 // FindPlayerRequest asks one directory shard for a player's wallets. If order is set,
 // it also blocks or unblocks the creation of new wallets there.
 type FindPlayerRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Player        string                 `protobuf:"bytes,1,opt,name=player,proto3" json:"player,omitempty"`
-	Order         *PlayerOrder           `protobuf:"bytes,2,opt,name=order,proto3" json:"order,omitempty"`
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Player string                 `protobuf:"bytes,1,opt,name=player,proto3" json:"player,omitempty"`
+	Order  *PlayerOrder           `protobuf:"bytes,2,opt,name=order,proto3" json:"order,omitempty"`
+	// Instead of order, a copy that a wallet or another shard holds. If its number is higher than the
+	// deciding shard's, that shard adds the records to its own, under a still higher number.
+	Unite         *PlayerOrder `protobuf:"bytes,3,opt,name=unite,proto3" json:"unite,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -481,6 +484,13 @@ func (x *FindPlayerRequest) GetPlayer() string {
 func (x *FindPlayerRequest) GetOrder() *PlayerOrder {
 	if x != nil {
 		return x.Order
+	}
+	return nil
+}
+
+func (x *FindPlayerRequest) GetUnite() *PlayerOrder {
+	if x != nil {
+		return x.Unite
 	}
 	return nil
 }
@@ -640,7 +650,7 @@ func (x *FindPlayersRequest) GetOrders() []*PlayerOrder {
 type FindPlayersResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The results by the index of their item. An item without one has an unknown outcome. The
-	// result of a numbered order has only wallets and currencies.
+	// result of a numbered order has only wallets and currencies, unless the shard has a newer one.
 	Results       map[uint32]*FindPlayerResponse `protobuf:"bytes,1,rep,name=results,proto3" json:"results,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -965,6 +975,84 @@ func (x *BlockWalletRequest) GetOrder() *PlayerOrder {
 	return nil
 }
 
+// BlockWalletResponse extends BlockedWallet, which releases up to v0.8.0 send and expect instead.
+type BlockWalletResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Wallet        *Wallet                `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
+	Position      *Position              `protobuf:"bytes,2,opt,name=position,proto3" json:"position,omitempty"`
+	Block         *PlayerBlock           `protobuf:"bytes,3,opt,name=block,proto3" json:"block,omitempty"`
+	SessionsEnded uint32                 `protobuf:"varint,4,opt,name=sessions_ended,json=sessionsEnded,proto3" json:"sessions_ended,omitempty"`
+	// The wallet's blocks and their number, if that is higher than the order's.
+	Newer         *FindPlayerResponse `protobuf:"bytes,100,opt,name=newer,proto3" json:"newer,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BlockWalletResponse) Reset() {
+	*x = BlockWalletResponse{}
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BlockWalletResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BlockWalletResponse) ProtoMessage() {}
+
+func (x *BlockWalletResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BlockWalletResponse.ProtoReflect.Descriptor instead.
+func (*BlockWalletResponse) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *BlockWalletResponse) GetWallet() *Wallet {
+	if x != nil {
+		return x.Wallet
+	}
+	return nil
+}
+
+func (x *BlockWalletResponse) GetPosition() *Position {
+	if x != nil {
+		return x.Position
+	}
+	return nil
+}
+
+func (x *BlockWalletResponse) GetBlock() *PlayerBlock {
+	if x != nil {
+		return x.Block
+	}
+	return nil
+}
+
+func (x *BlockWalletResponse) GetSessionsEnded() uint32 {
+	if x != nil {
+		return x.SessionsEnded
+	}
+	return 0
+}
+
+func (x *BlockWalletResponse) GetNewer() *FindPlayerResponse {
+	if x != nil {
+		return x.Newer
+	}
+	return nil
+}
+
 // CheckLaunchRequest asks a wallet's shard whether the wallet may play a game, and with
 // which release. If code is set, it also redeems that launch code.
 type CheckLaunchRequest struct {
@@ -981,7 +1069,7 @@ type CheckLaunchRequest struct {
 
 func (x *CheckLaunchRequest) Reset() {
 	*x = CheckLaunchRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[14]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -993,7 +1081,7 @@ func (x *CheckLaunchRequest) String() string {
 func (*CheckLaunchRequest) ProtoMessage() {}
 
 func (x *CheckLaunchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[14]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1006,7 +1094,7 @@ func (x *CheckLaunchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckLaunchRequest.ProtoReflect.Descriptor instead.
 func (*CheckLaunchRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{14}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *CheckLaunchRequest) GetWallet() string {
@@ -1057,7 +1145,7 @@ type CheckLaunchResponse struct {
 
 func (x *CheckLaunchResponse) Reset() {
 	*x = CheckLaunchResponse{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[15]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1069,7 +1157,7 @@ func (x *CheckLaunchResponse) String() string {
 func (*CheckLaunchResponse) ProtoMessage() {}
 
 func (x *CheckLaunchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[15]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1082,7 +1170,7 @@ func (x *CheckLaunchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckLaunchResponse.ProtoReflect.Descriptor instead.
 func (*CheckLaunchResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{15}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *CheckLaunchResponse) GetModuleDigest() string {
@@ -1136,7 +1224,7 @@ type Principal struct {
 
 func (x *Principal) Reset() {
 	*x = Principal{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[16]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1148,7 +1236,7 @@ func (x *Principal) String() string {
 func (*Principal) ProtoMessage() {}
 
 func (x *Principal) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[16]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1161,7 +1249,7 @@ func (x *Principal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Principal.ProtoReflect.Descriptor instead.
 func (*Principal) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{16}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Principal) GetOperator() string {
@@ -1239,7 +1327,7 @@ type ForwardedReply struct {
 
 func (x *ForwardedReply) Reset() {
 	*x = ForwardedReply{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[17]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1251,7 +1339,7 @@ func (x *ForwardedReply) String() string {
 func (*ForwardedReply) ProtoMessage() {}
 
 func (x *ForwardedReply) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[17]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1264,7 +1352,7 @@ func (x *ForwardedReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardedReply.ProtoReflect.Descriptor instead.
 func (*ForwardedReply) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{17}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ForwardedReply) GetVersion() uint32 {
@@ -1302,7 +1390,7 @@ type ForwardedError struct {
 
 func (x *ForwardedError) Reset() {
 	*x = ForwardedError{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[18]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1314,7 +1402,7 @@ func (x *ForwardedError) String() string {
 func (*ForwardedError) ProtoMessage() {}
 
 func (x *ForwardedError) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[18]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1327,7 +1415,7 @@ func (x *ForwardedError) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardedError.ProtoReflect.Descriptor instead.
 func (*ForwardedError) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{18}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ForwardedError) GetStatus() string {
@@ -1368,7 +1456,7 @@ type ClockRequest struct {
 
 func (x *ClockRequest) Reset() {
 	*x = ClockRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[19]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1380,7 +1468,7 @@ func (x *ClockRequest) String() string {
 func (*ClockRequest) ProtoMessage() {}
 
 func (x *ClockRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[19]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1393,7 +1481,7 @@ func (x *ClockRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClockRequest.ProtoReflect.Descriptor instead.
 func (*ClockRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{19}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ClockRequest) GetVersion() uint32 {
@@ -1421,7 +1509,7 @@ type ClockReply struct {
 
 func (x *ClockReply) Reset() {
 	*x = ClockReply{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[20]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1433,7 +1521,7 @@ func (x *ClockReply) String() string {
 func (*ClockReply) ProtoMessage() {}
 
 func (x *ClockReply) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[20]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1446,7 +1534,7 @@ func (x *ClockReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClockReply.ProtoReflect.Descriptor instead.
 func (*ClockReply) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{20}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ClockReply) GetVersion() uint32 {
@@ -1516,7 +1604,7 @@ type MarkRequest struct {
 
 func (x *MarkRequest) Reset() {
 	*x = MarkRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[21]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1528,7 +1616,7 @@ func (x *MarkRequest) String() string {
 func (*MarkRequest) ProtoMessage() {}
 
 func (x *MarkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[21]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1541,7 +1629,7 @@ func (x *MarkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MarkRequest.ProtoReflect.Descriptor instead.
 func (*MarkRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{21}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *MarkRequest) GetVersion() uint32 {
@@ -1633,7 +1721,7 @@ type MarkReply struct {
 
 func (x *MarkReply) Reset() {
 	*x = MarkReply{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[22]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1645,7 +1733,7 @@ func (x *MarkReply) String() string {
 func (*MarkReply) ProtoMessage() {}
 
 func (x *MarkReply) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[22]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1658,7 +1746,7 @@ func (x *MarkReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MarkReply.ProtoReflect.Descriptor instead.
 func (*MarkReply) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{22}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *MarkReply) GetVersion() uint32 {
@@ -1750,7 +1838,7 @@ type MemberMark struct {
 
 func (x *MemberMark) Reset() {
 	*x = MemberMark{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[23]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1762,7 +1850,7 @@ func (x *MemberMark) String() string {
 func (*MemberMark) ProtoMessage() {}
 
 func (x *MemberMark) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[23]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1775,7 +1863,7 @@ func (x *MemberMark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberMark.ProtoReflect.Descriptor instead.
 func (*MemberMark) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{23}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *MemberMark) GetNode() string {
@@ -1852,7 +1940,7 @@ type HasRequest struct {
 
 func (x *HasRequest) Reset() {
 	*x = HasRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[24]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1864,7 +1952,7 @@ func (x *HasRequest) String() string {
 func (*HasRequest) ProtoMessage() {}
 
 func (x *HasRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[24]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1877,7 +1965,7 @@ func (x *HasRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HasRequest.ProtoReflect.Descriptor instead.
 func (*HasRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{24}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *HasRequest) GetVersion() uint32 {
@@ -1932,7 +2020,7 @@ type HasReply struct {
 
 func (x *HasReply) Reset() {
 	*x = HasReply{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[25]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1944,7 +2032,7 @@ func (x *HasReply) String() string {
 func (*HasReply) ProtoMessage() {}
 
 func (x *HasReply) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[25]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1957,7 +2045,7 @@ func (x *HasReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HasReply.ProtoReflect.Descriptor instead.
 func (*HasReply) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{25}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *HasReply) GetVersion() uint32 {
@@ -1988,7 +2076,7 @@ type SegmentRequest struct {
 
 func (x *SegmentRequest) Reset() {
 	*x = SegmentRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[26]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2000,7 +2088,7 @@ func (x *SegmentRequest) String() string {
 func (*SegmentRequest) ProtoMessage() {}
 
 func (x *SegmentRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[26]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2013,7 +2101,7 @@ func (x *SegmentRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SegmentRequest.ProtoReflect.Descriptor instead.
 func (*SegmentRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{26}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *SegmentRequest) GetVersion() uint32 {
@@ -2062,7 +2150,7 @@ type SegmentReply struct {
 
 func (x *SegmentReply) Reset() {
 	*x = SegmentReply{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[27]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2074,7 +2162,7 @@ func (x *SegmentReply) String() string {
 func (*SegmentReply) ProtoMessage() {}
 
 func (x *SegmentReply) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[27]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2087,7 +2175,7 @@ func (x *SegmentReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SegmentReply.ProtoReflect.Descriptor instead.
 func (*SegmentReply) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{27}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *SegmentReply) GetVersion() uint32 {
@@ -2123,7 +2211,7 @@ type RegistryCommand struct {
 
 func (x *RegistryCommand) Reset() {
 	*x = RegistryCommand{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[28]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2135,7 +2223,7 @@ func (x *RegistryCommand) String() string {
 func (*RegistryCommand) ProtoMessage() {}
 
 func (x *RegistryCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[28]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2148,7 +2236,7 @@ func (x *RegistryCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegistryCommand.ProtoReflect.Descriptor instead.
 func (*RegistryCommand) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{28}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *RegistryCommand) GetVersion() uint32 {
@@ -2181,7 +2269,7 @@ type RegistryReply struct {
 
 func (x *RegistryReply) Reset() {
 	*x = RegistryReply{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[29]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2193,7 +2281,7 @@ func (x *RegistryReply) String() string {
 func (*RegistryReply) ProtoMessage() {}
 
 func (x *RegistryReply) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[29]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2206,7 +2294,7 @@ func (x *RegistryReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegistryReply.ProtoReflect.Descriptor instead.
 func (*RegistryReply) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{29}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *RegistryReply) GetVersion() uint32 {
@@ -2269,7 +2357,7 @@ type RegistryStateRequest struct {
 
 func (x *RegistryStateRequest) Reset() {
 	*x = RegistryStateRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[30]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2281,7 +2369,7 @@ func (x *RegistryStateRequest) String() string {
 func (*RegistryStateRequest) ProtoMessage() {}
 
 func (x *RegistryStateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[30]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2294,7 +2382,7 @@ func (x *RegistryStateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegistryStateRequest.ProtoReflect.Descriptor instead.
 func (*RegistryStateRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{30}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *RegistryStateRequest) GetVersion() uint32 {
@@ -2339,7 +2427,7 @@ type RegistryStateReply struct {
 
 func (x *RegistryStateReply) Reset() {
 	*x = RegistryStateReply{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[31]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2351,7 +2439,7 @@ func (x *RegistryStateReply) String() string {
 func (*RegistryStateReply) ProtoMessage() {}
 
 func (x *RegistryStateReply) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[31]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2364,7 +2452,7 @@ func (x *RegistryStateReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegistryStateReply.ProtoReflect.Descriptor instead.
 func (*RegistryStateReply) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{31}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *RegistryStateReply) GetVersion() uint32 {
@@ -2409,7 +2497,7 @@ type TalliesRequest struct {
 
 func (x *TalliesRequest) Reset() {
 	*x = TalliesRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[32]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2421,7 +2509,7 @@ func (x *TalliesRequest) String() string {
 func (*TalliesRequest) ProtoMessage() {}
 
 func (x *TalliesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[32]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2434,7 +2522,7 @@ func (x *TalliesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TalliesRequest.ProtoReflect.Descriptor instead.
 func (*TalliesRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{32}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *TalliesRequest) GetVersion() uint32 {
@@ -2473,7 +2561,7 @@ type TalliesReply struct {
 
 func (x *TalliesReply) Reset() {
 	*x = TalliesReply{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[33]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2485,7 +2573,7 @@ func (x *TalliesReply) String() string {
 func (*TalliesReply) ProtoMessage() {}
 
 func (x *TalliesReply) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[33]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2498,7 +2586,7 @@ func (x *TalliesReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TalliesReply.ProtoReflect.Descriptor instead.
 func (*TalliesReply) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{33}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *TalliesReply) GetVersion() uint32 {
@@ -2554,7 +2642,7 @@ type ShardTallies struct {
 
 func (x *ShardTallies) Reset() {
 	*x = ShardTallies{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[34]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2566,7 +2654,7 @@ func (x *ShardTallies) String() string {
 func (*ShardTallies) ProtoMessage() {}
 
 func (x *ShardTallies) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[34]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2579,7 +2667,7 @@ func (x *ShardTallies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShardTallies.ProtoReflect.Descriptor instead.
 func (*ShardTallies) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{34}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ShardTallies) GetShard() uint32 {
@@ -2647,7 +2735,7 @@ type BucketTally struct {
 
 func (x *BucketTally) Reset() {
 	*x = BucketTally{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[35]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2659,7 +2747,7 @@ func (x *BucketTally) String() string {
 func (*BucketTally) ProtoMessage() {}
 
 func (x *BucketTally) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[35]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2672,7 +2760,7 @@ func (x *BucketTally) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BucketTally.ProtoReflect.Descriptor instead.
 func (*BucketTally) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{35}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *BucketTally) GetModuleDigest() string {
@@ -2729,7 +2817,7 @@ type EvaluationTimes struct {
 
 func (x *EvaluationTimes) Reset() {
 	*x = EvaluationTimes{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[36]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2741,7 +2829,7 @@ func (x *EvaluationTimes) String() string {
 func (*EvaluationTimes) ProtoMessage() {}
 
 func (x *EvaluationTimes) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[36]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2754,7 +2842,7 @@ func (x *EvaluationTimes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EvaluationTimes.ProtoReflect.Descriptor instead.
 func (*EvaluationTimes) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{36}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *EvaluationTimes) GetModuleDigest() string {
@@ -2797,7 +2885,7 @@ type SyncOperatorRequest struct {
 
 func (x *SyncOperatorRequest) Reset() {
 	*x = SyncOperatorRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[37]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2809,7 +2897,7 @@ func (x *SyncOperatorRequest) String() string {
 func (*SyncOperatorRequest) ProtoMessage() {}
 
 func (x *SyncOperatorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[37]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2822,7 +2910,7 @@ func (x *SyncOperatorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncOperatorRequest.ProtoReflect.Descriptor instead.
 func (*SyncOperatorRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{37}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *SyncOperatorRequest) GetOperator() string {
@@ -2850,7 +2938,7 @@ type SyncOperatorResponse struct {
 
 func (x *SyncOperatorResponse) Reset() {
 	*x = SyncOperatorResponse{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[38]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2862,7 +2950,7 @@ func (x *SyncOperatorResponse) String() string {
 func (*SyncOperatorResponse) ProtoMessage() {}
 
 func (x *SyncOperatorResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[38]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2875,7 +2963,7 @@ func (x *SyncOperatorResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncOperatorResponse.ProtoReflect.Descriptor instead.
 func (*SyncOperatorResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{38}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *SyncOperatorResponse) GetProfile() []byte {
@@ -2905,7 +2993,7 @@ type ReadDirectoryRequest struct {
 
 func (x *ReadDirectoryRequest) Reset() {
 	*x = ReadDirectoryRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[39]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2917,7 +3005,7 @@ func (x *ReadDirectoryRequest) String() string {
 func (*ReadDirectoryRequest) ProtoMessage() {}
 
 func (x *ReadDirectoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[39]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2930,7 +3018,7 @@ func (x *ReadDirectoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadDirectoryRequest.ProtoReflect.Descriptor instead.
 func (*ReadDirectoryRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{39}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *ReadDirectoryRequest) GetLookups() [][]byte {
@@ -2959,7 +3047,7 @@ type ReadDirectoryResponse struct {
 
 func (x *ReadDirectoryResponse) Reset() {
 	*x = ReadDirectoryResponse{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[40]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2971,7 +3059,7 @@ func (x *ReadDirectoryResponse) String() string {
 func (*ReadDirectoryResponse) ProtoMessage() {}
 
 func (x *ReadDirectoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[40]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2984,7 +3072,7 @@ func (x *ReadDirectoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadDirectoryResponse.ProtoReflect.Descriptor instead.
 func (*ReadDirectoryResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{40}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ReadDirectoryResponse) GetWallets() []string {
@@ -3019,7 +3107,7 @@ type LinkWalletsRequest struct {
 
 func (x *LinkWalletsRequest) Reset() {
 	*x = LinkWalletsRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[41]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3031,7 +3119,7 @@ func (x *LinkWalletsRequest) String() string {
 func (*LinkWalletsRequest) ProtoMessage() {}
 
 func (x *LinkWalletsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[41]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3044,7 +3132,7 @@ func (x *LinkWalletsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkWalletsRequest.ProtoReflect.Descriptor instead.
 func (*LinkWalletsRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{41}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *LinkWalletsRequest) GetWallet() string {
@@ -3069,7 +3157,7 @@ type LinkWalletsResponse struct {
 
 func (x *LinkWalletsResponse) Reset() {
 	*x = LinkWalletsResponse{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[42]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3081,7 +3169,7 @@ func (x *LinkWalletsResponse) String() string {
 func (*LinkWalletsResponse) ProtoMessage() {}
 
 func (x *LinkWalletsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[42]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3094,7 +3182,7 @@ func (x *LinkWalletsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkWalletsResponse.ProtoReflect.Descriptor instead.
 func (*LinkWalletsResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{42}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{43}
 }
 
 // ExchangeLimitsRequest gives a wallet the state of a sibling, and asks for its own.
@@ -3109,7 +3197,7 @@ type ExchangeLimitsRequest struct {
 
 func (x *ExchangeLimitsRequest) Reset() {
 	*x = ExchangeLimitsRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[43]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3121,7 +3209,7 @@ func (x *ExchangeLimitsRequest) String() string {
 func (*ExchangeLimitsRequest) ProtoMessage() {}
 
 func (x *ExchangeLimitsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[43]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3134,7 +3222,7 @@ func (x *ExchangeLimitsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExchangeLimitsRequest.ProtoReflect.Descriptor instead.
 func (*ExchangeLimitsRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{43}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ExchangeLimitsRequest) GetWallet() string {
@@ -3160,7 +3248,7 @@ type ExchangeLimitsResponse struct {
 
 func (x *ExchangeLimitsResponse) Reset() {
 	*x = ExchangeLimitsResponse{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[44]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3172,7 +3260,7 @@ func (x *ExchangeLimitsResponse) String() string {
 func (*ExchangeLimitsResponse) ProtoMessage() {}
 
 func (x *ExchangeLimitsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[44]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3185,7 +3273,7 @@ func (x *ExchangeLimitsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExchangeLimitsResponse.ProtoReflect.Descriptor instead.
 func (*ExchangeLimitsResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{44}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *ExchangeLimitsResponse) GetLimits() []byte {
@@ -3207,7 +3295,7 @@ type SignOutWalletRequest struct {
 
 func (x *SignOutWalletRequest) Reset() {
 	*x = SignOutWalletRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[45]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3219,7 +3307,7 @@ func (x *SignOutWalletRequest) String() string {
 func (*SignOutWalletRequest) ProtoMessage() {}
 
 func (x *SignOutWalletRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[45]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3232,7 +3320,7 @@ func (x *SignOutWalletRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignOutWalletRequest.ProtoReflect.Descriptor instead.
 func (*SignOutWalletRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{45}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *SignOutWalletRequest) GetWallet() string {
@@ -3269,7 +3357,7 @@ type CloseWalletRequest struct {
 
 func (x *CloseWalletRequest) Reset() {
 	*x = CloseWalletRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[46]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3281,7 +3369,7 @@ func (x *CloseWalletRequest) String() string {
 func (*CloseWalletRequest) ProtoMessage() {}
 
 func (x *CloseWalletRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[46]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3294,7 +3382,7 @@ func (x *CloseWalletRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloseWalletRequest.ProtoReflect.Descriptor instead.
 func (*CloseWalletRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{46}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *CloseWalletRequest) GetWallet() string {
@@ -3326,7 +3414,7 @@ type CloseWalletResponse struct {
 
 func (x *CloseWalletResponse) Reset() {
 	*x = CloseWalletResponse{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[47]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3338,7 +3426,7 @@ func (x *CloseWalletResponse) String() string {
 func (*CloseWalletResponse) ProtoMessage() {}
 
 func (x *CloseWalletResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[47]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3351,7 +3439,7 @@ func (x *CloseWalletResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloseWalletResponse.ProtoReflect.Descriptor instead.
 func (*CloseWalletResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{47}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{48}
 }
 
 // EraseReasonsRequest deletes the reasons of a player's blocks in the shard that numbers them.
@@ -3365,7 +3453,7 @@ type EraseReasonsRequest struct {
 
 func (x *EraseReasonsRequest) Reset() {
 	*x = EraseReasonsRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[48]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3377,7 +3465,7 @@ func (x *EraseReasonsRequest) String() string {
 func (*EraseReasonsRequest) ProtoMessage() {}
 
 func (x *EraseReasonsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[48]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3390,7 +3478,7 @@ func (x *EraseReasonsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseReasonsRequest.ProtoReflect.Descriptor instead.
 func (*EraseReasonsRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{48}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *EraseReasonsRequest) GetErasure() *ErasePlayerRequest {
@@ -3412,7 +3500,7 @@ type UnlinkWalletRequest struct {
 
 func (x *UnlinkWalletRequest) Reset() {
 	*x = UnlinkWalletRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[49]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3424,7 +3512,7 @@ func (x *UnlinkWalletRequest) String() string {
 func (*UnlinkWalletRequest) ProtoMessage() {}
 
 func (x *UnlinkWalletRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[49]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3437,7 +3525,7 @@ func (x *UnlinkWalletRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnlinkWalletRequest.ProtoReflect.Descriptor instead.
 func (*UnlinkWalletRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{49}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *UnlinkWalletRequest) GetWallet() string {
@@ -3469,7 +3557,7 @@ type UnlinkWalletResponse struct {
 
 func (x *UnlinkWalletResponse) Reset() {
 	*x = UnlinkWalletResponse{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[50]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3481,7 +3569,7 @@ func (x *UnlinkWalletResponse) String() string {
 func (*UnlinkWalletResponse) ProtoMessage() {}
 
 func (x *UnlinkWalletResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[50]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3494,7 +3582,7 @@ func (x *UnlinkWalletResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnlinkWalletResponse.ProtoReflect.Descriptor instead.
 func (*UnlinkWalletResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{50}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{51}
 }
 
 // SetCasinoTokenRequest stores the player id and the token with which a seamless wallet's
@@ -3512,7 +3600,7 @@ type SetCasinoTokenRequest struct {
 
 func (x *SetCasinoTokenRequest) Reset() {
 	*x = SetCasinoTokenRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[51]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3524,7 +3612,7 @@ func (x *SetCasinoTokenRequest) String() string {
 func (*SetCasinoTokenRequest) ProtoMessage() {}
 
 func (x *SetCasinoTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[51]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3537,7 +3625,7 @@ func (x *SetCasinoTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetCasinoTokenRequest.ProtoReflect.Descriptor instead.
 func (*SetCasinoTokenRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{51}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *SetCasinoTokenRequest) GetWallet() string {
@@ -3579,7 +3667,7 @@ type SetCasinoTokenResponse struct {
 
 func (x *SetCasinoTokenResponse) Reset() {
 	*x = SetCasinoTokenResponse{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[52]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3591,7 +3679,7 @@ func (x *SetCasinoTokenResponse) String() string {
 func (*SetCasinoTokenResponse) ProtoMessage() {}
 
 func (x *SetCasinoTokenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[52]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3604,7 +3692,7 @@ func (x *SetCasinoTokenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetCasinoTokenResponse.ProtoReflect.Descriptor instead.
 func (*SetCasinoTokenResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{52}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *SetCasinoTokenResponse) GetSealedToken() []byte {
@@ -3627,7 +3715,7 @@ type FindPlayersRequest_Item struct {
 
 func (x *FindPlayersRequest_Item) Reset() {
 	*x = FindPlayersRequest_Item{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[53]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3639,7 +3727,7 @@ func (x *FindPlayersRequest_Item) String() string {
 func (*FindPlayersRequest_Item) ProtoMessage() {}
 
 func (x *FindPlayersRequest_Item) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[53]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3680,7 +3768,7 @@ var File_edgereel_v1_mesh_proto protoreflect.FileDescriptor
 
 const file_edgereel_v1_mesh_proto_rawDesc = "" +
 	"\n" +
-	"\x16edgereel/v1/mesh.proto\x12\vedgereel.v1\x1a\x18edgereel/v1/common.proto\x1a\x1cedgereel/v1/protection.proto\x1a\x18edgereel/v1/studio.proto\"\xe1\x02\n" +
+	"\x16edgereel/v1/mesh.proto\x12\vedgereel.v1\x1a\x18edgereel/v1/common.proto\x1a\x1aedgereel/v1/operator.proto\x1a\x1cedgereel/v1/protection.proto\x1a\x18edgereel/v1/studio.proto\"\xe1\x02\n" +
 	"\tForwarded\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x1c\n" +
 	"\tprocedure\x18\x02 \x01(\tR\tprocedure\x124\n" +
@@ -3708,10 +3796,11 @@ const file_edgereel_v1_mesh_proto_rawDesc = "" +
 	"\x04slot\x18\x02 \x01(\rR\x04slot\"H\n" +
 	"\x12OpenClaimedRequest\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x1a\n" +
-	"\bcurrency\x18\x02 \x01(\tR\bcurrency\"[\n" +
+	"\bcurrency\x18\x02 \x01(\tR\bcurrency\"\x8b\x01\n" +
 	"\x11FindPlayerRequest\x12\x16\n" +
 	"\x06player\x18\x01 \x01(\tR\x06player\x12.\n" +
-	"\x05order\x18\x02 \x01(\v2\x18.edgereel.v1.PlayerOrderR\x05order\"\x81\x02\n" +
+	"\x05order\x18\x02 \x01(\v2\x18.edgereel.v1.PlayerOrderR\x05order\x12.\n" +
+	"\x05unite\x18\x03 \x01(\v2\x18.edgereel.v1.PlayerOrderR\x05unite\"\x81\x02\n" +
 	"\x12FindPlayerResponse\x12\x18\n" +
 	"\awallets\x18\x01 \x03(\tR\awallets\x12\x1e\n" +
 	"\n" +
@@ -3754,7 +3843,13 @@ const file_edgereel_v1_mesh_proto_rawDesc = "" +
 	"\arecords\x18\x01 \x03(\v2\x18.edgereel.v1.BlockRecordR\arecords\"\\\n" +
 	"\x12BlockWalletRequest\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12.\n" +
-	"\x05order\x18\x02 \x01(\v2\x18.edgereel.v1.PlayerOrderR\x05order\"\x93\x01\n" +
+	"\x05order\x18\x02 \x01(\v2\x18.edgereel.v1.PlayerOrderR\x05order\"\x83\x02\n" +
+	"\x13BlockWalletResponse\x12+\n" +
+	"\x06wallet\x18\x01 \x01(\v2\x13.edgereel.v1.WalletR\x06wallet\x121\n" +
+	"\bposition\x18\x02 \x01(\v2\x15.edgereel.v1.PositionR\bposition\x12.\n" +
+	"\x05block\x18\x03 \x01(\v2\x18.edgereel.v1.PlayerBlockR\x05block\x12%\n" +
+	"\x0esessions_ended\x18\x04 \x01(\rR\rsessionsEnded\x125\n" +
+	"\x05newer\x18d \x01(\v2\x1f.edgereel.v1.FindPlayerResponseR\x05newer\"\x93\x01\n" +
 	"\x12CheckLaunchRequest\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x12\n" +
 	"\x04game\x18\x02 \x01(\tR\x04game\x12\x12\n" +
@@ -3961,7 +4056,7 @@ func file_edgereel_v1_mesh_proto_rawDescGZIP() []byte {
 	return file_edgereel_v1_mesh_proto_rawDescData
 }
 
-var file_edgereel_v1_mesh_proto_msgTypes = make([]protoimpl.MessageInfo, 55)
+var file_edgereel_v1_mesh_proto_msgTypes = make([]protoimpl.MessageInfo, 56)
 var file_edgereel_v1_mesh_proto_goTypes = []any{
 	(*Forwarded)(nil),               // 0: edgereel.v1.Forwarded
 	(*Credentials)(nil),             // 1: edgereel.v1.Credentials
@@ -3977,85 +4072,93 @@ var file_edgereel_v1_mesh_proto_goTypes = []any{
 	(*BlockChange)(nil),             // 11: edgereel.v1.BlockChange
 	(*BlockRecords)(nil),            // 12: edgereel.v1.BlockRecords
 	(*BlockWalletRequest)(nil),      // 13: edgereel.v1.BlockWalletRequest
-	(*CheckLaunchRequest)(nil),      // 14: edgereel.v1.CheckLaunchRequest
-	(*CheckLaunchResponse)(nil),     // 15: edgereel.v1.CheckLaunchResponse
-	(*Principal)(nil),               // 16: edgereel.v1.Principal
-	(*ForwardedReply)(nil),          // 17: edgereel.v1.ForwardedReply
-	(*ForwardedError)(nil),          // 18: edgereel.v1.ForwardedError
-	(*ClockRequest)(nil),            // 19: edgereel.v1.ClockRequest
-	(*ClockReply)(nil),              // 20: edgereel.v1.ClockReply
-	(*MarkRequest)(nil),             // 21: edgereel.v1.MarkRequest
-	(*MarkReply)(nil),               // 22: edgereel.v1.MarkReply
-	(*MemberMark)(nil),              // 23: edgereel.v1.MemberMark
-	(*HasRequest)(nil),              // 24: edgereel.v1.HasRequest
-	(*HasReply)(nil),                // 25: edgereel.v1.HasReply
-	(*SegmentRequest)(nil),          // 26: edgereel.v1.SegmentRequest
-	(*SegmentReply)(nil),            // 27: edgereel.v1.SegmentReply
-	(*RegistryCommand)(nil),         // 28: edgereel.v1.RegistryCommand
-	(*RegistryReply)(nil),           // 29: edgereel.v1.RegistryReply
-	(*RegistryStateRequest)(nil),    // 30: edgereel.v1.RegistryStateRequest
-	(*RegistryStateReply)(nil),      // 31: edgereel.v1.RegistryStateReply
-	(*TalliesRequest)(nil),          // 32: edgereel.v1.TalliesRequest
-	(*TalliesReply)(nil),            // 33: edgereel.v1.TalliesReply
-	(*ShardTallies)(nil),            // 34: edgereel.v1.ShardTallies
-	(*BucketTally)(nil),             // 35: edgereel.v1.BucketTally
-	(*EvaluationTimes)(nil),         // 36: edgereel.v1.EvaluationTimes
-	(*SyncOperatorRequest)(nil),     // 37: edgereel.v1.SyncOperatorRequest
-	(*SyncOperatorResponse)(nil),    // 38: edgereel.v1.SyncOperatorResponse
-	(*ReadDirectoryRequest)(nil),    // 39: edgereel.v1.ReadDirectoryRequest
-	(*ReadDirectoryResponse)(nil),   // 40: edgereel.v1.ReadDirectoryResponse
-	(*LinkWalletsRequest)(nil),      // 41: edgereel.v1.LinkWalletsRequest
-	(*LinkWalletsResponse)(nil),     // 42: edgereel.v1.LinkWalletsResponse
-	(*ExchangeLimitsRequest)(nil),   // 43: edgereel.v1.ExchangeLimitsRequest
-	(*ExchangeLimitsResponse)(nil),  // 44: edgereel.v1.ExchangeLimitsResponse
-	(*SignOutWalletRequest)(nil),    // 45: edgereel.v1.SignOutWalletRequest
-	(*CloseWalletRequest)(nil),      // 46: edgereel.v1.CloseWalletRequest
-	(*CloseWalletResponse)(nil),     // 47: edgereel.v1.CloseWalletResponse
-	(*EraseReasonsRequest)(nil),     // 48: edgereel.v1.EraseReasonsRequest
-	(*UnlinkWalletRequest)(nil),     // 49: edgereel.v1.UnlinkWalletRequest
-	(*UnlinkWalletResponse)(nil),    // 50: edgereel.v1.UnlinkWalletResponse
-	(*SetCasinoTokenRequest)(nil),   // 51: edgereel.v1.SetCasinoTokenRequest
-	(*SetCasinoTokenResponse)(nil),  // 52: edgereel.v1.SetCasinoTokenResponse
-	(*FindPlayersRequest_Item)(nil), // 53: edgereel.v1.FindPlayersRequest.Item
-	nil,                             // 54: edgereel.v1.FindPlayersResponse.ResultsEntry
-	(*BlockRecord)(nil),             // 55: edgereel.v1.BlockRecord
-	(*Position)(nil),                // 56: edgereel.v1.Position
-	(*ErrorDetail)(nil),             // 57: edgereel.v1.ErrorDetail
-	(*ShardRelease)(nil),            // 58: edgereel.v1.ShardRelease
-	(*ErasePlayerRequest)(nil),      // 59: edgereel.v1.ErasePlayerRequest
+	(*BlockWalletResponse)(nil),     // 14: edgereel.v1.BlockWalletResponse
+	(*CheckLaunchRequest)(nil),      // 15: edgereel.v1.CheckLaunchRequest
+	(*CheckLaunchResponse)(nil),     // 16: edgereel.v1.CheckLaunchResponse
+	(*Principal)(nil),               // 17: edgereel.v1.Principal
+	(*ForwardedReply)(nil),          // 18: edgereel.v1.ForwardedReply
+	(*ForwardedError)(nil),          // 19: edgereel.v1.ForwardedError
+	(*ClockRequest)(nil),            // 20: edgereel.v1.ClockRequest
+	(*ClockReply)(nil),              // 21: edgereel.v1.ClockReply
+	(*MarkRequest)(nil),             // 22: edgereel.v1.MarkRequest
+	(*MarkReply)(nil),               // 23: edgereel.v1.MarkReply
+	(*MemberMark)(nil),              // 24: edgereel.v1.MemberMark
+	(*HasRequest)(nil),              // 25: edgereel.v1.HasRequest
+	(*HasReply)(nil),                // 26: edgereel.v1.HasReply
+	(*SegmentRequest)(nil),          // 27: edgereel.v1.SegmentRequest
+	(*SegmentReply)(nil),            // 28: edgereel.v1.SegmentReply
+	(*RegistryCommand)(nil),         // 29: edgereel.v1.RegistryCommand
+	(*RegistryReply)(nil),           // 30: edgereel.v1.RegistryReply
+	(*RegistryStateRequest)(nil),    // 31: edgereel.v1.RegistryStateRequest
+	(*RegistryStateReply)(nil),      // 32: edgereel.v1.RegistryStateReply
+	(*TalliesRequest)(nil),          // 33: edgereel.v1.TalliesRequest
+	(*TalliesReply)(nil),            // 34: edgereel.v1.TalliesReply
+	(*ShardTallies)(nil),            // 35: edgereel.v1.ShardTallies
+	(*BucketTally)(nil),             // 36: edgereel.v1.BucketTally
+	(*EvaluationTimes)(nil),         // 37: edgereel.v1.EvaluationTimes
+	(*SyncOperatorRequest)(nil),     // 38: edgereel.v1.SyncOperatorRequest
+	(*SyncOperatorResponse)(nil),    // 39: edgereel.v1.SyncOperatorResponse
+	(*ReadDirectoryRequest)(nil),    // 40: edgereel.v1.ReadDirectoryRequest
+	(*ReadDirectoryResponse)(nil),   // 41: edgereel.v1.ReadDirectoryResponse
+	(*LinkWalletsRequest)(nil),      // 42: edgereel.v1.LinkWalletsRequest
+	(*LinkWalletsResponse)(nil),     // 43: edgereel.v1.LinkWalletsResponse
+	(*ExchangeLimitsRequest)(nil),   // 44: edgereel.v1.ExchangeLimitsRequest
+	(*ExchangeLimitsResponse)(nil),  // 45: edgereel.v1.ExchangeLimitsResponse
+	(*SignOutWalletRequest)(nil),    // 46: edgereel.v1.SignOutWalletRequest
+	(*CloseWalletRequest)(nil),      // 47: edgereel.v1.CloseWalletRequest
+	(*CloseWalletResponse)(nil),     // 48: edgereel.v1.CloseWalletResponse
+	(*EraseReasonsRequest)(nil),     // 49: edgereel.v1.EraseReasonsRequest
+	(*UnlinkWalletRequest)(nil),     // 50: edgereel.v1.UnlinkWalletRequest
+	(*UnlinkWalletResponse)(nil),    // 51: edgereel.v1.UnlinkWalletResponse
+	(*SetCasinoTokenRequest)(nil),   // 52: edgereel.v1.SetCasinoTokenRequest
+	(*SetCasinoTokenResponse)(nil),  // 53: edgereel.v1.SetCasinoTokenResponse
+	(*FindPlayersRequest_Item)(nil), // 54: edgereel.v1.FindPlayersRequest.Item
+	nil,                             // 55: edgereel.v1.FindPlayersResponse.ResultsEntry
+	(*BlockRecord)(nil),             // 56: edgereel.v1.BlockRecord
+	(*Wallet)(nil),                  // 57: edgereel.v1.Wallet
+	(*Position)(nil),                // 58: edgereel.v1.Position
+	(*PlayerBlock)(nil),             // 59: edgereel.v1.PlayerBlock
+	(*ErrorDetail)(nil),             // 60: edgereel.v1.ErrorDetail
+	(*ShardRelease)(nil),            // 61: edgereel.v1.ShardRelease
+	(*ErasePlayerRequest)(nil),      // 62: edgereel.v1.ErasePlayerRequest
 }
 var file_edgereel_v1_mesh_proto_depIdxs = []int32{
-	16, // 0: edgereel.v1.Forwarded.principal:type_name -> edgereel.v1.Principal
+	17, // 0: edgereel.v1.Forwarded.principal:type_name -> edgereel.v1.Principal
 	1,  // 1: edgereel.v1.Forwarded.credentials:type_name -> edgereel.v1.Credentials
 	10, // 2: edgereel.v1.FindPlayerRequest.order:type_name -> edgereel.v1.PlayerOrder
-	12, // 3: edgereel.v1.FindPlayerResponse.blocks:type_name -> edgereel.v1.BlockRecords
-	53, // 4: edgereel.v1.FindPlayersRequest.items:type_name -> edgereel.v1.FindPlayersRequest.Item
-	10, // 5: edgereel.v1.FindPlayersRequest.orders:type_name -> edgereel.v1.PlayerOrder
-	54, // 6: edgereel.v1.FindPlayersResponse.results:type_name -> edgereel.v1.FindPlayersResponse.ResultsEntry
-	11, // 7: edgereel.v1.PlayerOrder.change:type_name -> edgereel.v1.BlockChange
-	12, // 8: edgereel.v1.PlayerOrder.copy:type_name -> edgereel.v1.BlockRecords
-	55, // 9: edgereel.v1.BlockRecords.records:type_name -> edgereel.v1.BlockRecord
-	10, // 10: edgereel.v1.BlockWalletRequest.order:type_name -> edgereel.v1.PlayerOrder
-	56, // 11: edgereel.v1.CheckLaunchResponse.position:type_name -> edgereel.v1.Position
-	18, // 12: edgereel.v1.ForwardedReply.error:type_name -> edgereel.v1.ForwardedError
-	57, // 13: edgereel.v1.ForwardedError.detail:type_name -> edgereel.v1.ErrorDetail
-	23, // 14: edgereel.v1.MarkRequest.marks:type_name -> edgereel.v1.MemberMark
-	23, // 15: edgereel.v1.MarkReply.marks:type_name -> edgereel.v1.MemberMark
-	57, // 16: edgereel.v1.RegistryReply.refusal:type_name -> edgereel.v1.ErrorDetail
-	34, // 17: edgereel.v1.TalliesReply.shards:type_name -> edgereel.v1.ShardTallies
-	36, // 18: edgereel.v1.TalliesReply.times:type_name -> edgereel.v1.EvaluationTimes
-	58, // 19: edgereel.v1.ShardTallies.release:type_name -> edgereel.v1.ShardRelease
-	35, // 20: edgereel.v1.ShardTallies.buckets:type_name -> edgereel.v1.BucketTally
-	35, // 21: edgereel.v1.ShardTallies.begun:type_name -> edgereel.v1.BucketTally
-	56, // 22: edgereel.v1.SyncOperatorResponse.position:type_name -> edgereel.v1.Position
-	59, // 23: edgereel.v1.CloseWalletRequest.erasure:type_name -> edgereel.v1.ErasePlayerRequest
-	59, // 24: edgereel.v1.EraseReasonsRequest.erasure:type_name -> edgereel.v1.ErasePlayerRequest
-	7,  // 25: edgereel.v1.FindPlayersResponse.ResultsEntry.value:type_name -> edgereel.v1.FindPlayerResponse
-	26, // [26:26] is the sub-list for method output_type
-	26, // [26:26] is the sub-list for method input_type
-	26, // [26:26] is the sub-list for extension type_name
-	26, // [26:26] is the sub-list for extension extendee
-	0,  // [0:26] is the sub-list for field type_name
+	10, // 3: edgereel.v1.FindPlayerRequest.unite:type_name -> edgereel.v1.PlayerOrder
+	12, // 4: edgereel.v1.FindPlayerResponse.blocks:type_name -> edgereel.v1.BlockRecords
+	54, // 5: edgereel.v1.FindPlayersRequest.items:type_name -> edgereel.v1.FindPlayersRequest.Item
+	10, // 6: edgereel.v1.FindPlayersRequest.orders:type_name -> edgereel.v1.PlayerOrder
+	55, // 7: edgereel.v1.FindPlayersResponse.results:type_name -> edgereel.v1.FindPlayersResponse.ResultsEntry
+	11, // 8: edgereel.v1.PlayerOrder.change:type_name -> edgereel.v1.BlockChange
+	12, // 9: edgereel.v1.PlayerOrder.copy:type_name -> edgereel.v1.BlockRecords
+	56, // 10: edgereel.v1.BlockRecords.records:type_name -> edgereel.v1.BlockRecord
+	10, // 11: edgereel.v1.BlockWalletRequest.order:type_name -> edgereel.v1.PlayerOrder
+	57, // 12: edgereel.v1.BlockWalletResponse.wallet:type_name -> edgereel.v1.Wallet
+	58, // 13: edgereel.v1.BlockWalletResponse.position:type_name -> edgereel.v1.Position
+	59, // 14: edgereel.v1.BlockWalletResponse.block:type_name -> edgereel.v1.PlayerBlock
+	7,  // 15: edgereel.v1.BlockWalletResponse.newer:type_name -> edgereel.v1.FindPlayerResponse
+	58, // 16: edgereel.v1.CheckLaunchResponse.position:type_name -> edgereel.v1.Position
+	19, // 17: edgereel.v1.ForwardedReply.error:type_name -> edgereel.v1.ForwardedError
+	60, // 18: edgereel.v1.ForwardedError.detail:type_name -> edgereel.v1.ErrorDetail
+	24, // 19: edgereel.v1.MarkRequest.marks:type_name -> edgereel.v1.MemberMark
+	24, // 20: edgereel.v1.MarkReply.marks:type_name -> edgereel.v1.MemberMark
+	60, // 21: edgereel.v1.RegistryReply.refusal:type_name -> edgereel.v1.ErrorDetail
+	35, // 22: edgereel.v1.TalliesReply.shards:type_name -> edgereel.v1.ShardTallies
+	37, // 23: edgereel.v1.TalliesReply.times:type_name -> edgereel.v1.EvaluationTimes
+	61, // 24: edgereel.v1.ShardTallies.release:type_name -> edgereel.v1.ShardRelease
+	36, // 25: edgereel.v1.ShardTallies.buckets:type_name -> edgereel.v1.BucketTally
+	36, // 26: edgereel.v1.ShardTallies.begun:type_name -> edgereel.v1.BucketTally
+	58, // 27: edgereel.v1.SyncOperatorResponse.position:type_name -> edgereel.v1.Position
+	62, // 28: edgereel.v1.CloseWalletRequest.erasure:type_name -> edgereel.v1.ErasePlayerRequest
+	62, // 29: edgereel.v1.EraseReasonsRequest.erasure:type_name -> edgereel.v1.ErasePlayerRequest
+	7,  // 30: edgereel.v1.FindPlayersResponse.ResultsEntry.value:type_name -> edgereel.v1.FindPlayerResponse
+	31, // [31:31] is the sub-list for method output_type
+	31, // [31:31] is the sub-list for method input_type
+	31, // [31:31] is the sub-list for extension type_name
+	31, // [31:31] is the sub-list for extension extendee
+	0,  // [0:31] is the sub-list for field type_name
 }
 
 func init() { file_edgereel_v1_mesh_proto_init() }
@@ -4064,6 +4167,7 @@ func file_edgereel_v1_mesh_proto_init() {
 		return
 	}
 	file_edgereel_v1_common_proto_init()
+	file_edgereel_v1_operator_proto_init()
 	file_edgereel_v1_protection_proto_init()
 	file_edgereel_v1_studio_proto_init()
 	type x struct{}
@@ -4072,7 +4176,7 @@ func file_edgereel_v1_mesh_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edgereel_v1_mesh_proto_rawDesc), len(file_edgereel_v1_mesh_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   55,
+			NumMessages:   56,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
