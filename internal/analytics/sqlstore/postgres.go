@@ -18,8 +18,8 @@ import (
 // instance.
 const postgresSettings = "; SET LOCAL enable_seqscan = off; SET LOCAL jit = off; SET LOCAL idle_in_transaction_session_timeout = '30s'"
 
-// checkViolation is the SQLSTATE for a row without a partition.
-const checkViolation = "23514"
+// These are the SQLSTATEs for a row without a partition, and for a write to a standby.
+const checkViolation, readOnlyTransaction = "23514", "25006"
 
 // Unless the URL sets them, these replace the defaults of pgx, which waits for minutes before
 // it gives up on a silent host.
@@ -51,7 +51,11 @@ func openPostgres(url string) (*postgres, error) {
 		delete(cfg.ConnConfig.RuntimeParams, "search_path")
 		p.settings += "; SELECT set_config('search_path', E'" + strings.NewReplacer(`\`, `\\`, "'", "''").Replace(path) + "', true)"
 	}
-	if p.writers, err = pgxpool.NewWithConfig(context.Background(), cfg.Copy()); err != nil {
+	writers := cfg.Copy()
+	if writers.ConnConfig.ValidateConnect == nil && !strings.Contains(url, "target_session_attrs=") {
+		writers.ConnConfig.ValidateConnect = pgconn.ValidateConnectTargetSessionAttrsReadWrite
+	}
+	if p.writers, err = pgxpool.NewWithConfig(context.Background(), writers); err != nil {
 		return nil, err
 	}
 	if !strings.Contains(url, "pool_max_conns=") {
@@ -65,7 +69,13 @@ func openPostgres(url string) (*postgres, error) {
 }
 
 func (p *postgres) write(ctx context.Context, fn func(dbTx) error) error {
-	return inPostgres(ctx, p.writers, "BEGIN ISOLATION LEVEL READ COMMITTED"+p.settings, fn)
+	err := inPostgres(ctx, p.writers, "BEGIN ISOLATION LEVEL READ COMMITTED"+p.settings, fn)
+	if failure, ok := errors.AsType[*pgconn.PgError](err); ok && failure.Code == readOnlyTransaction {
+		// The server was demoted and has kept its connections. Its data may become stale too.
+		p.writers.Reset()
+		p.readers.Reset()
+	}
+	return err
 }
 
 func (p *postgres) read(ctx context.Context, fn func(dbTx) error) error {

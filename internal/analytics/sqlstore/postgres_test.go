@@ -3,9 +3,16 @@ package sqlstore
 import (
 	"context"
 	"fmt"
+	"net/url"
+	"strings"
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/edgereel/edgereel/internal/testkit/poll"
+	"github.com/edgereel/edgereel/internal/testkit/servers"
 )
 
 const partitionsOfRounds = "SELECT inhrelid::regclass::text FROM pg_inherits WHERE inhparent = 'rounds'::regclass ORDER BY 1"
@@ -86,4 +93,32 @@ func testUsersKeys(t *testing.T, database newDatabase) {
 	f.ok(f.Prepare(t.Context(), []uint32{1}))
 	f.deliver(spin(2, "acme", "2026-01-15 12:00:00", 1, 0))
 	equal(t, "turnover", f.turnoverByDay("acme"), map[string]int64{"2026-01-15": 2})
+}
+
+func TestPostgres_WritersFollowASwitchover(t *testing.T) {
+	former, next := servers.Postgres(t, "fsync=off"), servers.Postgres(t, "fsync=off")
+	both := strings.Replace(former.URL, "/postgres?", ","+must(url.Parse(next.URL)).Host+"/postgres?", 1)
+	f, promoted := openFixture(t, both, 1), openFixture(t, next.URL, 1)
+	first := spin(1, "acme", "2026-03-01 12:00:00", 10, 0)
+	f.deliver(first)
+	promoted.deliver(first) // in place of replication
+	batch := batchOf(must(f.Cursor(t.Context(), 1)), []*event{spin(2, "acme", "2026-03-01 12:00:00", 10, 0)})
+
+	// The first server becomes read-only, and keeps its connections.
+	admin := must(pgx.Connect(t.Context(), former.URL))
+	defer admin.Close(t.Context())
+	must(admin.Exec(t.Context(), "ALTER SYSTEM SET default_transaction_read_only = on"))
+	must(admin.Exec(t.Context(), "SELECT pg_reload_conf()"))
+	poll.Until(t, "the demotion", time.Minute, func() bool {
+		return f.db.write(t.Context(), func(tx dbTx) error { return tx.exec(t.Context(), "UPDATE cursors SET shard = shard") }) != nil
+	})
+	f.ok(f.Write(t.Context(), batch))
+	equal(t, "rounds on the new primary", promoted.count("rounds"), 2)
+	equal(t, "rounds that a reader sees on the first server", f.count("rounds"), 1)
+
+	for attributes, wantSeq := range map[string]uint64{"any": 1, "read-only": 1, "read-write": 2} {
+		store := must(Open(Config{Database: both + "&target_session_attrs=" + attributes}))
+		equal(t, "the cursor with "+attributes, must(store.Cursor(t.Context(), 1)).GetSeq(), wantSeq)
+		f.ok(store.Close())
+	}
 }
