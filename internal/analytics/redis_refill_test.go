@@ -133,6 +133,30 @@ func TestRedis_Refill(t *testing.T) {
 		}
 		wantIDs(t, "the stream after the gap", idsOf(events[1:]), ids[3:])
 	})
+	for name, test := range map[string]struct {
+		commands [][]any
+		repeated int
+	}{
+		"lost, and created again by a consumer": {[][]any{{"DEL", "events"}, {"XGROUP", "CREATE", "events", "crm", "$", "MKSTREAM"}}, 3},
+		"emptied by a consumer":                 {[][]any{{"XTRIM", "events", "MAXLEN", 0}, {"XGROUP", "CREATE", "events", "crm", "$", "MKSTREAM"}}, 0},
+	} {
+		run(name, func(t *testing.T, l *ledger, server *redisclient.Client, p analytics.Pipeline) {
+			ids := l.add(1, deposits(3)...)
+			service, stop := start(t, p)
+			defer stop()
+			pause(t, time.Minute)
+			for _, command := range test.commands {
+				redisDo(t, server, command...)
+			}
+			ids = append(ids, l.add(1, deposits(2)...)...)
+			pause(t, time.Minute)
+			wantIDs(t, "the stream", idsOf(streamEvents(t, server)), ids[3-test.repeated:])
+			if s := service.Status(); !s.OK || (s.Sinks[0].Repeats+s.Sinks[1].Repeats > 0) != (test.repeated > 0) {
+				t.Errorf("the status is %+v", s)
+			}
+			redisDo(t, server, "XREADGROUP", "GROUP", "crm", "reader", "STREAMS", "events", ">") // the group is kept
+		})
+	}
 	run("a stream of v0.3.0 continues", func(t *testing.T, l *ledger, server *redisclient.Client, p analytics.Pipeline) {
 		ids := slices.Concat(l.add(1, deposits(3)...), l.add(2, "block"))
 		redisDo(t, server, "XADD", "events", "*", "event", `{"id":"`+ids[0]+`"}`)

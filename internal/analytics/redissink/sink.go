@@ -84,9 +84,17 @@ func (s *Sink) Cursor(ctx context.Context, shard uint32) (*edgereelv1.Cursor, er
 }
 
 // prologue begins every script. If the stream was evicted or deleted, it deletes the cursors too.
+// A consumer may have created it again, but only a stream that never had an entry has the id 0-0.
 const prologue = `
 local stream, cursors = KEYS[1], KEYS[2]
-if redis.call('HEXISTS', cursors, 'filled') == 1 and redis.call('EXISTS', stream) == 0 then
+local function never_written()
+  if redis.call('EXISTS', stream) == 0 then return true end
+  local info = redis.call('XINFO', 'STREAM', stream)
+  for i = 1, #info, 2 do
+    if info[i] == 'last-generated-id' then return info[i+1] == '0-0' end
+  end
+end
+if redis.call('HEXISTS', cursors, 'filled') == 1 and redis.call('XLEN', stream) == 0 and never_written() then
   redis.call('DEL', cursors)
 end
 local filled = redis.call('HEXISTS', cursors, 'filled') == 1
