@@ -5,6 +5,7 @@ package frontend
 import (
 	"archive/zip"
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -12,6 +13,9 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+	"unicode/utf8"
+
+	"golang.org/x/text/unicode/norm"
 )
 
 // The limits of a front end.
@@ -87,6 +91,9 @@ func ReadIndex(archive io.ReaderAt, sizeBytes int64) (Index, error) {
 			return nil, fmt.Errorf("%q is corrupt: %w", entry.Name, err)
 		}
 		index[entry.Name] = file{offset, int64(entry.CompressedSize64), int64(entry.UncompressedSize64), entry.CRC32, entry.Method == zip.Deflate}
+		// macOS stores accents as separate characters, and pages do not. A file's own name has priority.
+		composed := norm.NFC.String(entry.Name)
+		index[composed] = cmp.Or(index[composed], index[entry.Name])
 	}
 	return index, nil
 }
@@ -110,24 +117,28 @@ func list(archive io.ReaderAt, sizeBytes int64) ([]*zip.File, error) {
 		return nil, fmt.Errorf("the front end is not a zip file: %w", err)
 	}
 	limited.leftBytes = 1 << 62
-	var entries []*zip.File
+	entries := servedEntries(reader)
 	var total totals
 	var packedBytes uint64
 	seen := map[string]bool{}
-	for _, entry := range reader.File {
-		entry.Name = strings.TrimPrefix(strings.ReplaceAll(entry.Name, `\`, "/"), "./")
-		if entry.Name == "" || entry.Mode().IsDir() || isIgnored(entry.Name) {
-			continue
-		}
+	for _, entry := range entries {
 		if err := errors.Join(checkEntry(entry), total.add(entry.Name, entry.UncompressedSize64)); err != nil {
 			return nil, err
 		}
 		if packedBytes += min(entry.CompressedSize64, MaxZipBytes+1); seen[entry.Name] || packedBytes > uint64(sizeBytes) {
 			return nil, fmt.Errorf("%q appears twice or overlaps another file", entry.Name)
 		}
-		seen[entry.Name], entries = true, append(entries, entry)
+		seen[entry.Name] = true
 	}
 	return entries, stripTopDirectories(entries)
+}
+
+// servedEntries names the entries with forward slashes, and drops directories and ignored files.
+func servedEntries(reader *zip.Reader) []*zip.File {
+	return slices.DeleteFunc(reader.File, func(entry *zip.File) bool {
+		entry.Name = strings.TrimPrefix(strings.ReplaceAll(entry.Name, `\`, "/"), "./")
+		return entry.Name == "" || entry.Mode().IsDir() || isIgnored(entry.Name)
+	})
 }
 
 // isIgnored reports whether a path is hidden, such as .git or .env, or is macOS metadata.
@@ -142,8 +153,10 @@ func checkEntry(entry *zip.File) error {
 	switch name := entry.Name; {
 	case len(name) > MaxPathBytes:
 		return fmt.Errorf("the path that starts with %.64q has more than %d bytes", name, MaxPathBytes)
+	case !utf8.ValidString(name):
+		return fmt.Errorf("%q %w", name, errNotUTF8)
 	case !fs.ValidPath(name) || strings.ContainsFunc(name, unicode.IsControl):
-		return fmt.Errorf("%q is not a relative UTF-8 path inside the front end", name)
+		return fmt.Errorf("%q is not a relative path inside the front end", name)
 	case !entry.Mode().IsRegular():
 		return notRegular(name)
 	case entry.Flags&encrypted != 0 || entry.Method != zip.Store && entry.Method != zip.Deflate:

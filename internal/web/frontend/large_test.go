@@ -11,7 +11,10 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"strings"
 	"testing"
+
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // sparseFile leaves a hole in place of each large write, which must consist of zeros.
@@ -77,6 +80,28 @@ func TestLargestFrontEnd_IsNeverHeldInMemory(t *testing.T) {
 	}
 	if err := Check(zipOfVideos(t, MaxFileBytes)); !errors.Is(err, errZipTooLarge) {
 		t.Errorf("a zip of over 512 MiB: %v", err)
+	}
+}
+
+func TestPack_RefusesALargeDirectoryWithoutHoldingIt(t *testing.T) {
+	tier.CI(t) // it writes 576 MiB
+	for videos, want := range map[int]string{9: "zip is larger than 512 MiB", 85: "unpacks to more than 1024 MiB"} {
+		dir, temporary := t.TempDir(), t.TempDir()
+		t.Setenv("TMPDIR", temporary)
+		for i := range videos {
+			path := filepath.Join(dir, fmt.Sprint(i, ".mp4"))
+			must(t, errors.Join(os.WriteFile(path, nil, 0o600), os.Truncate(path, MaxFileBytes)))
+		}
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		_, err := Pack(os.DirFS(dir))
+		runtime.ReadMemStats(&after)
+		if allocated := after.TotalAlloc - before.TotalAlloc; !strings.Contains(fmt.Sprint(err), want) || allocated > 8<<20 {
+			t.Errorf("%d videos: allocated %d bytes, and got %v", videos, allocated, err)
+		}
+		if left, err := os.ReadDir(temporary); len(left) > 0 || err != nil {
+			t.Errorf("%d videos: %v is left: %v", videos, left, err)
+		}
 	}
 }
 

@@ -3,8 +3,10 @@ package frontend
 import (
 	"archive/zip"
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"strings"
@@ -31,23 +33,49 @@ func Load(path string) (archive []byte, err error) {
 	if err == nil {
 		err = Check(bytes.NewReader(archive), int64(len(archive)))
 	}
+	if errors.Is(err, errNotUTF8) {
+		archive, err = withUTF8Names(archive)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	return archive, nil
 }
 
-// Pack zips a directory without its hidden files.
+// Pack zips a directory without its hidden files. The zip grows in a temporary file, so that one
+// which is too large takes no memory.
 func Pack(dir fs.FS) ([]byte, error) {
-	var archive bytes.Buffer
+	names, err := filesToPack(dir)
+	if err != nil {
+		return nil, err
+	}
+	archive, err := os.CreateTemp("", "edgereel-front-end-")
+	if err != nil {
+		return nil, fmt.Errorf("the directory cannot be packed: set TMPDIR to a writable directory, or pass a zip: %w", err)
+	}
+	defer func() { _, _ = archive.Close(), os.Remove(archive.Name()) }() // it is only read back
+	w := zip.NewWriter(archive)
+	for _, name := range names {
+		if err := addFile(w, dir, name); err != nil {
+			return nil, err
+		}
+		if sizeBytes, err := archive.Seek(0, io.SeekCurrent); err != nil || sizeBytes > MaxZipBytes {
+			return nil, cmp.Or(err, errZipTooLarge)
+		}
+	}
+	if err := w.Close(); err != nil {
+		return nil, err
+	}
+	return os.ReadFile(archive.Name())
+}
+
+// filesToPack checks the limits from the files' sizes, without reading any.
+func filesToPack(dir fs.FS) (names []string, err error) {
 	var total totals
-	w := zip.NewWriter(&archive)
-	err := fs.WalkDir(dir, ".", func(name string, entry fs.DirEntry, err error) error {
+	err = fs.WalkDir(dir, ".", func(name string, entry fs.DirEntry, err error) error {
 		switch {
 		case err != nil:
 			return err
-		case archive.Len() > MaxZipBytes:
-			return errZipTooLarge
 		case entry.IsDir() && isIgnored(name):
 			return fs.SkipDir
 		case entry.IsDir() || isIgnored(name):
@@ -56,30 +84,28 @@ func Pack(dir fs.FS) ([]byte, error) {
 			return notRegular(name)
 		}
 		info, err := entry.Info()
-		if err == nil {
-			err = total.add(name, uint64(info.Size()))
-		}
 		if err != nil {
 			return err
 		}
-		return addFile(w, dir, name)
+		names = append(names, name)
+		return total.add(name, uint64(info.Size()))
 	})
-	err = errors.Join(err, w.Close())
-	return archive.Bytes(), err
+	return names, err
 }
 
 func addFile(w *zip.Writer, dir fs.FS, name string) error {
-	content, err := fs.ReadFile(dir, name)
+	content, err := dir.Open(name)
 	if err != nil {
 		return err
 	}
+	defer func() { _ = content.Close() }() // nothing was written
 	header := &zip.FileHeader{Name: name, Method: zip.Deflate}
 	if kind, _, _ := strings.Cut(contentType(name), "/"); kind == "audio" || kind == "video" {
 		header.Method = zip.Store // browsers request ranges of these
 	}
 	out, err := w.CreateHeader(header)
 	if err == nil {
-		_, err = out.Write(content)
+		_, err = io.Copy(out, content)
 	}
 	return err
 }

@@ -9,11 +9,13 @@ import (
 	"io"
 	"net/http"
 	"path"
+	"regexp"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/klauspost/compress/flate"
+	"golang.org/x/text/unicode/norm"
 )
 
 // contentTypes is used instead of package mime, whose answers depend on the host.
@@ -32,6 +34,10 @@ var contentTypes = map[string]string{
 func contentType(name string) string {
 	return cmp.Or(contentTypes[strings.ToLower(path.Ext(name))], "application/octet-stream")
 }
+
+// unityFile matches the compressed files of a Unity build, whose loader expects the browser to
+// unpack them. A page that loads any other .gz or .br file expects its bytes.
+var unityFile = regexp.MustCompile(`(^|/)Build/[^/]+\.(wasm|js|data|symbols\.json)\.(gz|br)$`)
 
 // Bundle is a front end that is ready to serve.
 type Bundle struct {
@@ -52,6 +58,9 @@ func (b Bundle) Serve(w http.ResponseWriter, r *http.Request, name string) {
 		name += entryPage
 	}
 	f, found := b.Index[name]
+	if !found {
+		f, found = b.Index[norm.NFC.String(name)]
+	}
 	switch {
 	case !found:
 		http.NotFound(w, r)
@@ -63,9 +72,17 @@ func (b Bundle) Serve(w http.ResponseWriter, r *http.Request, name string) {
 		r = r.Clone(r.Context())
 		r.Header.Del("Range")
 	}
-	gzipped := f.deflated && r.Header.Get("Range") == "" && acceptsGzip(r)
+	precompressed := unityFile.MatchString(name)
+	gzipped := f.deflated && !precompressed && r.Header.Get("Range") == "" && acceptsGzip(r)
 	h := w.Header()
 	h.Set("Content-Type", contentType(name))
+	if ending := path.Ext(name); precompressed {
+		h.Set("Content-Encoding", map[string]string{".gz": "gzip", ".br": "br"}[ending])
+		h.Set("Content-Type", contentType(strings.TrimSuffix(name, ending)))
+		if strings.HasSuffix(name, ".data.gz") { // Safari does not unpack application/octet-stream
+			h.Set("Content-Type", "application/gzip")
+		}
+	}
 	h.Set("Content-Security-Policy", b.Policy)
 	h.Set("X-Content-Type-Options", "nosniff")
 	h.Set("Referrer-Policy", "no-referrer")
