@@ -63,11 +63,18 @@ func TestReadCatalogue_NamesTheCause(t *testing.T) {
 		{"games: []\ngames: []", "already defined"},
 		{"games: []\n---\ngames: []", "more than one document"},
 		{"schema: 2\ngames: []", "schema 2"},
+		{"games:\n" + strings.Repeat("- game: a\n", 10_000), "the catalogue has 10000 games; the limit is 1000"},
 		{strings.Repeat(" ", maxFileBytes+1), "larger than the limit"},
 	} {
 		if _, err := ReadCatalogue(strings.NewReader(test[0])); err == nil || !strings.Contains(err.Error(), test[1]) {
 			t.Errorf("%.50q returned %v, want %q", test[0], err, test[1])
 		}
+	}
+}
+
+func TestReadCatalogue_AcceptsTheMostGames(t *testing.T) {
+	if req, err := ReadCatalogue(strings.NewReader("games:\n" + strings.Repeat("- game: a\n", 1000))); len(req.GetCatalogue().GetGames()) != 1000 {
+		t.Errorf("1,000 games were not read: %v", err)
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"io"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/wallet"
 )
 
 const schema = 1
@@ -47,6 +48,8 @@ func ReadCatalogue(r io.Reader) (*edgereelv1.SetBrandRequest, error) {
 		return nil, fmt.Errorf("the file has schema %d, and this program reads %d", c.Schema, schema)
 	case c.Games == nil && (c.Jackpots == nil || c.Bets != nil):
 		return nil, errors.New(`the file lists no games: write "games: []" if you want to offer none, or only the key "jackpots" to keep your games`)
+	case len(c.Games) > wallet.MaxOfferedGames: // a node could refuse the request for its size before it counts them
+		return nil, fmt.Errorf("the catalogue has %d games; the limit is %d", len(c.Games), wallet.MaxOfferedGames)
 	}
 	req := &edgereelv1.SetBrandRequest{AllowRemoval: turnedOff}
 	if c.Games != nil {
