@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"strconv"
 	"strings"
 
 	"github.com/edgereel/edgereel/internal/casino/pam"
@@ -13,9 +14,9 @@ import (
 )
 
 var (
-	// writtenAmount finds the digits between any signs, parentheses and currency symbols. The id
-	// gives the direction, and casinos disagree about which one is negative.
-	writtenAmount = regexp.MustCompile(`^(?:[-+−(\p{Sc}\p{Zs}]|[A-Z]{3,}|[A-Z]{1,2}\$)*([.,]?\d(?:[\d.,'’\p{Zs}]*\d)?)(?:[-)\p{Sc}\p{Zs}]|[A-Z]{3,})*$`)
+	// writtenAmount finds the digits and the exponent between any signs, parentheses and currency
+	// symbols. The id gives the direction, and casinos disagree about which one is negative.
+	writtenAmount = regexp.MustCompile(`^(?:[-+−(\p{Sc}\p{Zs}]|[A-Z]{3,}|[A-Z]{1,2}\$)*([.,]?\d(?:[\d.,'’\p{Zs}]*\d)?)(?:[eE]([-+]?0?\d{1,2}))?(?:[-)\p{Sc}\p{Zs}]|[A-Z]{3,})*$`)
 	currencyCode  = regexp.MustCompile(`[A-Z]{3,}`)
 	groupSpace    = regexp.MustCompile(`['’\p{Zs}]`)
 	// numberWith matches the numbers that are valid with each decimal mark.
@@ -64,8 +65,11 @@ func withoutOddCode(text, code string) string {
 }
 
 func isNoAmount(text string) bool {
-	return text == "" || text == "-" || writtenAmount.MatchString(text) && !strings.ContainsAny(text, "123456789")
+	match := writtenAmount.FindStringSubmatch(text)
+	return text == "" || text == "-" || match != nil && isZero(match[1])
 }
+
+func isZero(digits string) bool { return !strings.ContainsAny(digits, "123456789") }
 
 // setAmounts parses the rows' amounts. Unless mark is set, the first amount that is valid with
 // only one decimal mark decides for the whole file, so that 1,500 is never guessed.
@@ -82,12 +86,16 @@ func setAmounts(rows []Row, written []string, mark string) error {
 			}
 		}
 		numbers[i] = groupSpace.ReplaceAllString(match[1], " ")
+		rows[i].scientific = match[2] != ""
+		rows[i].power, _ = strconv.Atoi(match[2]) // 0 if there is none
 		if mark != "" {
 			continue
 		}
-		if point, comma := numberWith["."].MatchString(numbers[i]), numberWith[","].MatchString(numbers[i]); point && !comma {
+		// A number with an exponent has no thousands.
+		switch point, comma := numberWith["."].MatchString(numbers[i]), numberWith[","].MatchString(numbers[i]); {
+		case point && !comma, rows[i].scientific && strings.Contains(numbers[i], "."):
 			mark = "."
-		} else if comma && !point {
+		case comma && !point, rows[i].scientific && strings.Contains(numbers[i], ","):
 			mark = ","
 		}
 	}
@@ -95,14 +103,14 @@ func setAmounts(rows []Row, written []string, mark string) error {
 		switch {
 		case mark == "" && strings.ContainsAny(number, ".,"):
 			return fmt.Errorf("line %d: %.40q could have decimals or thousands: pass --decimal-mark point or --decimal-mark comma", rows[i].Line, written[i])
-		case mark != "" && !numberWith[mark].MatchString(number):
+		case mark != "" && !numberWith[mark].MatchString(number), rows[i].scientific && strings.ContainsAny(strings.Replace(number, mark, "", 1), "., "):
 			return fmt.Errorf("line %d: %.40q is not an amount with the decimal mark %q: check --decimal-mark, and write all amounts in the same way", rows[i].Line, written[i], mark)
 		}
 		whole, fraction := number, ""
 		if mark != "" {
 			whole, fraction, _ = strings.Cut(number, mark)
 		}
-		rows[i].amount = json.Number("0" + ungrouped.Replace(whole) + "." + fraction + "0")
+		rows[i].amount, rows[i].decimals = "0"+ungrouped.Replace(whole)+"."+fraction+"0", len(fraction)-rows[i].power
 	}
 	return nil
 }
@@ -111,7 +119,7 @@ var ungrouped = strings.NewReplacer(".", "", ",", "", " ", "")
 
 // isLoss reports whether a row is a win of 0.
 func isLoss(r Row) bool {
-	return r.Kind == wallet.ItemWin && strings.Trim(string(r.amount), "0.") == ""
+	return r.Kind == wallet.ItemWin && isZero(r.amount)
 }
 
 // minor returns a row's amount in the minor units of its currency.
@@ -119,9 +127,11 @@ func (r *Row) minor(currency wallet.Currency) (int64, error) {
 	if r.inMinor {
 		currency.Exponent = 0
 	}
-	minor, exact, err := pam.ParseAmount(r.amount, currency.Exponent)
+	minor, exact, err := pam.ParseAmount(json.Number(r.amount+"e"+strconv.Itoa(r.power)), currency.Exponent)
 	if err != nil || !exact {
-		return 0, fmt.Errorf("line %d: the amount is not a whole number of minor units of %s: check the currency and --decimal-mark", r.Line, currency.Code)
+		return 0, fmt.Errorf("line %d: the amount is too large, or is not a whole number of minor units of %s: check the currency and --decimal-mark", r.Line, currency.Code)
 	}
 	return minor, nil
 }
+
+const mayBeRounded = "Amounts with exponents were compared as written, but some lack digits that a spreadsheet may have rounded away. Use the casino's original file, or export plain numbers."

@@ -92,6 +92,13 @@ func (c *Comparison) Report() (*Report, error) {
 			if err != nil {
 				return nil, err
 			}
+			switch {
+			case !row.scientific || minor == 0:
+			case row.decimals < 0:
+				c.noteIncomplete("Amounts such as 1.23E+07 lack whole units, so they cannot be shown to match. Use the casino's original file, or export plain numbers.")
+			case row.decimals < int(currency.Exponent) && !row.inMinor && !slices.Contains(report.NotCompared, mayBeRounded):
+				report.NotCompared = append(report.NotCompared, mayBeRounded) // programs write exact small amounts in this way too
+			}
 			check.book(&booking{row, currency, minor})
 		}
 		if check.compare(c.wrongOwners); len(check.found) == 0 && check.inPeriod() {

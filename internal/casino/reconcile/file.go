@@ -6,7 +6,6 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/csv"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -98,9 +97,14 @@ type Row struct {
 	Currency, Player string
 	TimeMS           int64
 
-	// amount has no sign. It is in major units unless inMinor is true.
-	amount  json.Number
+	// amount has no sign, and is multiplied by ten to the power. It is in major units unless inMinor is true.
+	amount  string
+	power   int
 	inMinor bool
+	// scientific is true if the amount was written with an exponent. decimals is the place of its
+	// last written digit, such as 8 for 1.01E-06 and -5 for 1.23E+07.
+	scientific bool
+	decimals   int
 	// hasClock is false if the row has at most a date.
 	hasClock bool
 }

@@ -134,3 +134,24 @@ func TestReadFile_ReadsAmountsOfAddedCurrencies(t *testing.T) {
 		}
 	}
 }
+
+func TestReadFile_ReadsExponents(t *testing.T) {
+	const refused = -1
+	for cells, want := range map[string]int64{
+		"1.01E-06;": 101, "-1e-8;": 1, "1,01E-06 BTC;": 101, "1.500E+00;": 150_000_000, "1,500E0;": 150_000_000, "1.01e-006;": 101,
+		"9.007199254740993E7;": 1<<53 + 1, "0E-8;2.5E-7": 25, "0E-8;0.00E+00": 0, "1.0099999999999999e-06;": 101, "1E+99;": refused,
+	} {
+		file, err := ReadFile(strings.NewReader(withRound("id;debit;credit\n@-win;"+cells)), Format{})
+		if err != nil {
+			t.Fatalf("%s: %v", cells, err)
+		}
+		minor, err := file.Rows[0].minor(wallet.Currency{Code: "BTC", Exponent: 8})
+		if (err != nil) != (want == refused) || minor != max(want, 0) {
+			t.Errorf("%s is read as %d, %v", cells, minor, err)
+		}
+	}
+	file, err := ReadFile(strings.NewReader(withRound("id,amount\n@-win,0E-8\n@-win,1E-8\n")), Format{})
+	if err != nil || !isLoss(file.Rows[0]) || isLoss(file.Rows[1]) {
+		t.Errorf("only 0E-8 is a loss, but got %+v, %v", file, err)
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"iter"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -61,7 +62,8 @@ func TestReadFile_NamesTheCause(t *testing.T) {
 		"id,amount\n@-bet,1,50\n":                  "more cells than the header",
 		"id;amount\n@-bet;1,500\n":                 "--decimal-mark",
 		"id;amount\n@-bet;1,50\n@-win;2.50\n":      "line 3",
-		"id,amount\n@-bet,1.2E+07\n":               "is not an amount",
+		"id,amount\n@-bet,1E+999999999\n":          "is not an amount",
+		"id;amount\n@-bet;1,50\n@-win;2.500E0\n":   "with the decimal mark",
 		"id,amount\n@-bet,\n":                      "is not an amount",
 		"id,amount,note\n@-bet,1,\"a\n@-win,1,b\n": "not closed",
 	} {
@@ -180,6 +182,27 @@ func TestReport_NamesEachDifference(t *testing.T) {
 		}
 		if got := fmt.Sprint(kinds(r.Differences), kinds(r.Undecided)); got != test.want || r.OK != (strings.HasPrefix(got, "[]") && !strings.Contains(got, string(NotCompared))) {
 			t.Errorf("%s: got %s, ok %t, want %s", name, got, r.OK, test.want)
+		}
+	}
+}
+
+func TestReport_SaysWhenAnAmountMayBeRounded(t *testing.T) {
+	for _, c := range []struct {
+		written           string
+		minor             int64
+		noted, incomplete bool
+	}{
+		{"2.50E+00", 250, false, false},
+		{"1.234567E+04", 1234567, false, false},
+		{"0E+00", 0, false, false},
+		{"12300000", 1230000000, false, false},
+		{"1.25E+01", 1250, true, false},
+		{"1.23E+07", 1230000000, false, true},
+	} {
+		events := []*event{opened(0), at(0, &event{ClosesRound: true, WinMinor: c.minor})}
+		r := compare(t, "@-bet,1.00,EUR\n@-win,"+c.written+",EUR\n", "", &edgereelv1.FollowResponse{Events: events})
+		if len(r.Differences) > 0 || slices.Contains(r.NotCompared, mayBeRounded) != c.noted || (len(r.Incomplete) > 0) != c.incomplete || r.OK == c.incomplete {
+			t.Errorf("%s: got %+v", c.written, r)
 		}
 	}
 }
