@@ -52,7 +52,7 @@ func (p *proposer) resolve(r readings) readings {
 	}
 	var lastMS int64
 	p.group.View(func(s *wallet.Shard) { lastMS = s.ClockMS() })
-	if isNew := p.term.number == 0; isNew && r.near(lastMS, maxUnmeasured) == 0 {
+	if isNew := p.group.readyTerm.Load() == 0; isNew && r.near(lastMS, maxUnmeasured) == 0 {
 		return r
 	}
 	p.cfg.Logger.Warn("no quorum of clocks agrees, so the shard keeps its own time: fix time synchronization (NTP)", "shard", p.cfg.Shard, "readings_ms", r.ms)

@@ -269,7 +269,7 @@ func (c *comparison) ask(ctx context.Context, node string, q compareMessage) (an
 // Each replica decides only whether to stop itself. decide returns nil if the majority
 // agrees with this replica, or if ctx is done before the result is known.
 func (c *comparison) decide(ctx context.Context, own point) *Difference {
-	d := Difference{Epoch: own.Epoch, Seq: own.Seq, Own: own.Hash, Led: c.group.Leads()}
+	d := Difference{Epoch: own.Epoch, Seq: own.Seq, Own: own.Hash, Led: c.group.elected()}
 	c.remember(new(d))
 	end := time.Now().Add(decideTime)
 	for {

@@ -46,7 +46,7 @@ func (g *Group) ConfirmClocksAs(ctx context.Context, from wallet.Meta) (wallet.R
 }
 
 func (p *proposer) confirm(c confirm) (wallet.Result, error) {
-	if !p.group.Leads() {
+	if !p.group.elected() {
 		return wallet.Result{}, p.group.retryable(CodeNotLeader, nil)
 	}
 	if err := p.open(c.ctx); err != nil {

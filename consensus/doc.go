@@ -8,6 +8,7 @@
 //   - an acknowledged operation has been committed by a quorum and applied;
 //   - an operation is prepared on exactly the wallet state that it will be applied to;
 //   - rejections and reads are linearizable;
+//   - a replica leads ([Group.Leads]) only once it has applied the entries of earlier terms;
 //   - every error states whether the operation can still take effect.
 //
 // It does not authenticate or route requests, or evaluate games. Callers pass their

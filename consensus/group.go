@@ -31,6 +31,10 @@ type Group struct {
 	lastAtOpen uint64
 	// comparison is nil if cfg.Compare is nil.
 	comparison *comparison
+	// readyTerm is the last term for which proposer.open succeeded, or 0 if it must run again.
+	readyTerm atomic.Uint64
+	// awaited counts the tasks of AwaitLead.
+	awaited atomic.Uint32
 	// candidacy is this replica's readiness during the leader's latest silence.
 	candidacy atomic.Pointer[candidacy]
 	// earlyClocks passes the readings from a vote to the proposer.
@@ -220,19 +224,6 @@ func (g *Group) Shard() uint32 { return g.cfg.Shard }
 // View lets fn read this replica's present state. fn must not keep what it is
 // given, wait, or do I/O.
 func (g *Group) View(fn func(*wallet.Shard)) { g.machine.view(fn) }
-
-// Leader returns the leader known to this replica, or "" if there is none.
-func (g *Group) Leader() string {
-	_, id := g.raft.LeaderWithID()
-	return string(id)
-}
-
-// Leads reports whether this replica believes that it is the leader and can serve
-// requests. The result may be stale. Only a committed entry proves leadership.
-func (g *Group) Leads() bool { return g.isRaftLeader() && !g.machine.fuse.isBlown() }
-
-// isRaftLeader is like Leads, but ignores whether the state machine has failed.
-func (g *Group) isRaftLeader() bool { return g.raft.State() == raft.Leader }
 
 // Status describes a replica's Raft and ledger state.
 type Status struct {

@@ -154,7 +154,7 @@ func (p *proposer) admit() {
 
 // batch prepares one entry, proposes it and leaves it in flight.
 func (p *proposer) batch(ctx context.Context) {
-	if !p.group.Leads() && !mutantStaleRead {
+	if !p.group.elected() && !mutantStaleRead {
 		failAll(p.queues.clear(), p.group.retryable(CodeNotLeader, nil))
 		return
 	}
@@ -177,7 +177,7 @@ func (p *proposer) prepare() *flight {
 	now := p.cfg.Now()
 	p.group.machine.preparing.Start(now)
 	defer p.group.machine.preparing.Stop()
-	f := &flight{term: p.term.number, waiting: make([]waiting, 0, min(p.queues.readyCount(), maxEntryOps))}
+	f := &flight{term: p.group.readyTerm.Load(), waiting: make([]waiting, 0, min(p.queues.readyCount(), maxEntryOps))}
 	active, start := p.version(), time.Now()
 	for p.hasRoom(f) {
 		t := p.queues.peek()

@@ -106,7 +106,7 @@ func (g *Group) Submit(ctx context.Context, task Task) (Answer, error) {
 	if g.machine.fuse.isBlown() {
 		return Answer{}, g.retryable(CodeUnavailable, g.machine.fuse.err)
 	}
-	if !g.Leads() && !mutantStaleRead {
+	if !g.elected() && !mutantStaleRead {
 		return Answer{}, g.retryable(CodeNotLeader, nil)
 	}
 	p := g.pending(ctx, task)

@@ -29,10 +29,8 @@ const MaxClockDrift = 10 * time.Second
 
 // term is the leader's state for its current term.
 type term struct {
-	// number is the last term for which proposer.open succeeded, or 0 if open must run
-	// again. begun is when open succeeded.
-	number uint64
-	begun  time.Time
+	// begun is when proposer.open succeeded.
+	begun time.Time
 	// anchoredAt is when this node received the voters' clock readings that it last
 	// committed, on the monotonic clock. askedAt is when it last requested new
 	// readings.
@@ -110,11 +108,11 @@ func (p *proposer) tend(ctx context.Context) {
 // version.
 func (p *proposer) open(ctx context.Context) error {
 	number := p.group.raft.CurrentTerm()
-	if p.term.number == number {
+	if p.group.readyTerm.Load() == number {
 		return nil
 	}
 	p.settle()
-	p.term.number = 0
+	p.group.readyTerm.Store(0)
 	asked := make(chan readings, 1)
 	p.group.wg.Go(func() { asked <- p.openingClocks(ctx, number) })
 	initialized := p.initialized()
@@ -135,7 +133,7 @@ func (p *proposer) open(ctx context.Context) error {
 			return err
 		}
 	}
-	ops, owed, err := p.opening(r.ms)
+	ops, owed, err := p.opening(ctx, r.ms)
 	if err != nil {
 		return err
 	}
@@ -144,10 +142,13 @@ func (p *proposer) open(ctx context.Context) error {
 		// the clock readings, which were committed above.
 		ops, owed = ops[owed:], 0
 	}
+	before := p.version()
 	if err := p.enter(number, ops, owed); err != nil {
 		return err
 	}
-	p.term.number, p.term.begun, p.term.anchoredAt, p.term.buildsAskedAt = number, time.Now(), r.at, time.Time{}
+	p.logActivation(before)
+	p.term.begun, p.term.anchoredAt, p.term.buildsAskedAt = time.Now(), r.at, time.Time{}
+	p.group.readyTerm.Store(number)
 	p.sealEpoch()
 	p.cfg.Logger.Info("leader ready", "shard", p.cfg.Shard, "term", number)
 	return nil
@@ -189,16 +190,20 @@ func (p *proposer) enter(number uint64, ops []wallet.Op, owed int) error {
 
 // opening returns the operations for a term's first entry. ops[:owed] are required,
 // and the rest may be rejected.
-func (p *proposer) opening(clocksMS []int64) (ops []wallet.Op, owed int, err error) {
+//
+// The entry that creates a shard ends with the activation of its voters' version. If one of them
+// does not respond, the shard starts at version 1, and proposer.upgrade raises that later.
+func (p *proposer) opening(ctx context.Context, clocksMS []int64) (ops []wallet.Op, owed int, err error) {
 	meta := wallet.Meta{Actor: p.cfg.Node}
 	var extra []wallet.Op
+	var isNew bool
 	active := p.version()
 	p.group.View(func(s *wallet.Shard) {
 		head := s.Head()
 		if err = p.group.machine.ours(head); err != nil {
 			return
 		}
-		if head.Epoch == 0 {
+		if isNew = head.Epoch == 0; isNew {
 			ops = append(ops, &wallet.Genesis{Meta: meta, Cluster: p.cfg.Cluster, Shard: p.cfg.Shard, Epoch: 1})
 		}
 		if p.group.machine.recovered(head) && !mutantRestoreWithoutEpoch {
@@ -223,6 +228,11 @@ func (p *proposer) opening(clocksMS []int64) (ops []wallet.Op, owed int, err err
 			continue
 		}
 		ops = append(ops, op)
+	}
+	if isNew {
+		if version := p.askBuilds(ctx); version > active {
+			ops = append(ops, p.activation(version))
+		}
 	}
 	return ops, owed, nil
 }
@@ -265,7 +275,7 @@ func (p *proposer) renew(ctx context.Context) {
 // the leader continues with the previous readings, which still bound the timestamps of
 // its entries.
 func (p *proposer) anchor(r readings) {
-	if !p.group.Leads() || p.term.number == 0 || p.term.number != p.group.raft.CurrentTerm() {
+	if !p.group.Leads() {
 		return
 	}
 	if r.err != nil {
@@ -275,7 +285,7 @@ func (p *proposer) anchor(r readings) {
 	r = p.resolve(r)
 	p.commitIfOutvoted(r)
 	if p.checkClocks(r) != nil {
-		p.term.number = 0
+		p.group.readyTerm.Store(0)
 		return
 	}
 	_, _ = p.commitClocks(r, wallet.Meta{Actor: p.cfg.Node}) // on failure, proposer.open runs again and commits fresh readings
@@ -285,7 +295,7 @@ func (p *proposer) anchor(r readings) {
 // later entries.
 func (p *proposer) commitClocks(r readings, meta wallet.Meta) (wallet.Result, error) {
 	a, err := p.propose([]wallet.Op{&wallet.Clock{Meta: meta, ReadingsMS: r.ms}}, time.Since(p.term.anchoredAt))
-	if err == nil && a.term != p.term.number {
+	if err == nil && a.term != p.group.readyTerm.Load() {
 		err = errors.New("leadership changed before the commit")
 	}
 	if err == nil && a.results[0].Refusal() != nil {
@@ -294,7 +304,7 @@ func (p *proposer) commitClocks(r readings, meta wallet.Meta) (wallet.Result, er
 	if err != nil {
 		// The readings may or may not have been committed. Mark the leader as not
 		// ready, so that open commits fresh ones.
-		p.term.number = 0
+		p.group.readyTerm.Store(0)
 		return wallet.Result{}, err
 	}
 	p.alarmJump(a.results)

@@ -38,7 +38,7 @@ func (p *proposer) goHome() {
 	if home != "" && home != p.cfg.Node && p.cfg.StandIn != nil && p.cfg.Peers.Healthy(home) == 0 {
 		home = p.cfg.StandIn(home, p.group.Voters())
 	}
-	if home == "" || home == p.cfg.Node || !p.group.Leads() || !slices.Contains(p.group.Voters(), home) {
+	if home == "" || home == p.cfg.Node || !p.group.elected() || !slices.Contains(p.group.Voters(), home) {
 		return
 	}
 	if time.Since(p.term.begun) < homeNotBefore || !p.moved.IsZero() && time.Since(p.moved) < homeMoveEvery || p.cfg.Peers.Healthy(home) < homeHealthyFor {

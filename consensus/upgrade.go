@@ -12,6 +12,8 @@ import (
 // the version, so an unreachable or older voter delays the upgrade. Safety does not
 // depend on those reports. A voter that is downgraded afterwards stops at the first
 // entry or snapshot of the newer version.
+//
+// A new shard activates its version in the entry that creates it; see proposer.opening.
 
 // Interval and timeout for polling the voters' ledger versions.
 const (
@@ -22,7 +24,7 @@ const (
 // upgrade polls the voters' ledger versions in the background, if this build supports
 // a newer version than the active one.
 func (p *proposer) upgrade(ctx context.Context) {
-	if p.cfg.LedgerVersion == nil || p.version() >= wallet.Version || time.Since(p.term.buildsAskedAt) < buildsEvery {
+	if p.version() >= wallet.Version || time.Since(p.term.buildsAskedAt) < buildsEvery {
 		return
 	}
 	p.term.buildsAskedAt = time.Now()
@@ -35,8 +37,11 @@ func (p *proposer) upgrade(ctx context.Context) {
 }
 
 // askBuilds returns the newest version that all voters support, or 0 if any of them
-// does not respond.
+// does not respond or there is no way to ask.
 func (p *proposer) askBuilds(ctx context.Context) uint8 {
+	if p.cfg.LedgerVersion == nil {
+		return 0
+	}
 	ctx, cancel := context.WithTimeout(ctx, buildsTimeout)
 	defer cancel()
 	voters := p.group.Voters()
@@ -65,11 +70,10 @@ func (p *proposer) askBuilds(ctx context.Context) uint8 {
 // activate raises the shard's active ledger version.
 func (p *proposer) activate(version uint8) {
 	before := p.version()
-	if version <= before || !p.group.Leads() || p.term.number == 0 || p.term.number != p.group.raft.CurrentTerm() {
+	if version <= before || !p.group.Leads() {
 		return
 	}
-	op := &wallet.Activate{Meta: wallet.Meta{Actor: p.cfg.Node, Reason: "all voters know it"}, Version: version}
-	a, err := p.propose([]wallet.Op{op}, time.Since(p.term.anchoredAt))
+	a, err := p.propose([]wallet.Op{p.activation(version)}, time.Since(p.term.anchoredAt))
 	if err == nil {
 		if refusal := a.results[0].Refusal(); refusal != nil {
 			err = refusal
@@ -79,7 +83,17 @@ func (p *proposer) activate(version uint8) {
 		p.cfg.Logger.Warn("ledger version not activated", "shard", p.cfg.Shard, "ledger_version", version, "error", err)
 		return
 	}
-	p.cfg.Logger.Info("ledger version activated", "shard", p.cfg.Shard, "ledger_version", version, "before", before)
+	p.logActivation(before)
+}
+
+func (p *proposer) logActivation(before uint8) {
+	if version := p.version(); version > before {
+		p.cfg.Logger.Info("ledger version activated", "shard", p.cfg.Shard, "ledger_version", version, "before", before)
+	}
+}
+
+func (p *proposer) activation(version uint8) wallet.Op {
+	return &wallet.Activate{Meta: wallet.Meta{Actor: p.cfg.Node, Reason: "all voters know it"}, Version: version}
 }
 
 // version returns the active ledger version. While this replica leads, only the

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/edgereel/edgereel/consensus"
+	"github.com/edgereel/edgereel/internal/cluster/placement"
 	"github.com/edgereel/edgereel/internal/cluster/replica"
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/node/releases"
@@ -64,6 +65,17 @@ func (n *Node) RememberDifference(shard uint32, d consensus.Difference) error {
 func (n *Node) CatchesUp(shard uint32) bool {
 	st, err := replica.ReadState(n.store, shard)
 	return err == nil && st.Joins && !st.Renews && st.Member
+}
+
+// JackpotReports returns what this node would report to the registry's leader.
+func (n *Node) JackpotReports() []wallet.JackpotReport { return n.jackpotReports() }
+
+// ConfirmedPots returns the pots, and whether they are those of the registry's leader.
+func (n *Node) ConfirmedPots(ctx context.Context) (registry.Pots, bool) { return n.pots.Confirmed(ctx) }
+
+// AllowedVersion returns the ledger version that this node, as a shard's leader, gets for a voter.
+func (n *Node) AllowedVersion(ctx context.Context, shard placement.Shard, voter string) (uint8, error) {
+	return n.allowedVersion(shard)(ctx, voter)
 }
 
 // OnClose adds a component that Close stops first.

@@ -67,7 +67,7 @@ var meshMethods = map[string]func(*Node, meshCall) ([]byte, error){
 	members.MethodMember:   func(n *Node, c meshCall) ([]byte, error) { return n.roster.ServeMember(c.peer, c.body) },
 	peers.MethodTiming:     func(n *Node, c meshCall) ([]byte, error) { return n.timing.Serve(c.peer, c.body) },
 	registry.MethodCommand: func(n *Node, c meshCall) ([]byte, error) { return n.registry.ServeCommand(c.ctx, c.body) },
-	registry.MethodState:   func(n *Node, c meshCall) ([]byte, error) { return n.registry.ServeState(c.body) },
+	registry.MethodState:   func(n *Node, c meshCall) ([]byte, error) { return n.registry.ServeState(c.ctx, c.body) },
 	catalog.MethodTallies:  func(n *Node, c meshCall) ([]byte, error) { return n.tallies.Serve(c.body) },
 	pots.MethodReports:     func(n *Node, c meshCall) ([]byte, error) { return n.pots.ServeEncodedReports(c.body) },
 	pots.MethodPots: func(n *Node, c meshCall) ([]byte, error) {

@@ -43,7 +43,14 @@ func (n *Node) startRegistry() error {
 		OnJackpotStep: n.opts.OnJackpotStep, AwaitTime: n.clock.Await,
 	}
 	if n.cfg.Registry.Join || slices.Contains(cfg.Voters, n.cfg.Node) {
-		if err := n.openRegistryLog(machine); err != nil {
+		started := make(chan struct{}) // the replica can be elected before the service exists
+		defer close(started)
+		opening := func(ctx context.Context) {
+			if <-started; n.registry != nil {
+				n.registry.Opening(ctx)
+			}
+		}
+		if err := n.openRegistryLog(machine, opening); err != nil {
 			return err
 		}
 		cfg.Group, cfg.Members, cfg.LedgerVersion, cfg.Rules = n.registryLog, n.registryMembers, n.peers.LedgerVersion, n.peers.RegistryRules
@@ -58,14 +65,14 @@ func (n *Node) startRegistry() error {
 	return nil
 }
 
-func (n *Node) openRegistryLog(machine *registry.Machine) (err error) {
+func (n *Node) openRegistryLog(machine *registry.Machine, opening func(context.Context)) (err error) {
 	log := n.log.With("group", replica.RegistryGroup)
 	timers := peers.RegistryTimers(&n.cfg, n.store)
 	timers.SnapshotEntries, timers.TrailingEntries = registrySnapshotEntries, registryTrailingEntries
 	n.registryLog, n.registryAtStart, err = n.manager.OpenRegistry(n.cfg.Registry.Voters, n.cfg.Registry.Join, func() plain.Config {
 		return plain.Config{
 			Name: "registry", Node: n.cfg.Node, Timers: timers, Transport: n.raftTransport(replica.RegistryGroup), Machine: machine,
-			Healthy: n.peers.Up, Logger: log, RaftLogger: telemetry.HCLog(log, "raft"),
+			Healthy: n.peers.Up, Opening: opening, Logger: log, RaftLogger: telemetry.HCLog(log, "raft"),
 		}
 	})
 	if err != nil {

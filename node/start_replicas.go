@@ -130,7 +130,7 @@ func (h *replicaHost) open(shard placement.Shard) error {
 	if r.AtStart.Joins {
 		h.run(r, func(ctx context.Context) { h.rejoin(ctx, shard.ID, r.AtStart) })
 	}
-	h.router.Attach(shard.ID, h.demos.Wrap(service, r.Group), r.Group)
+	h.router.Attach(shard.ID, readyOnly{h.cfg.Node, r.Group, h.demos.Wrap(service, r.Group)}, r.Group)
 	if d := r.AtStart.Differs; d != nil {
 		comparer.Diverged(*d)
 	}

@@ -2,12 +2,14 @@ package node
 
 import (
 	"context"
+	"errors"
 	"path/filepath"
 	"time"
 
 	"github.com/hashicorp/raft"
 	"google.golang.org/protobuf/proto"
 
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/internal/backup/archive"
 	"github.com/edgereel/edgereel/internal/backup/predecessor"
@@ -120,9 +122,29 @@ func (n *Node) groupConfig(shard placement.Shard, compare *consensus.CompareConf
 	return consensus.Config{
 		Cluster: n.cfg.Cluster, RecoveredFrom: n.recovered, Node: n.cfg.Node, HomeOf: n.roster.HomeOf(shard.ID), StandIn: n.standIn,
 		Timers: peers.Timers(&n.cfg, n.store), Transport: n.raftTransport(shard.ID), QueueSize: n.cfg.Limits.Queue, Cores: n.cores, Load: &n.load,
-		Peers: n.peers, Up: n.peers.Up, Witness: peers.Witness{Mesh: n.mesh, RPC: n.rpc}, LedgerVersion: n.peers.LedgerVersion,
+		Peers: n.peers, Up: n.peers.Up, Witness: peers.Witness{Mesh: n.mesh, RPC: n.rpc}, LedgerVersion: n.allowedVersion(shard),
 		Compare: compare, Bootstrap: n.games.Bootstrap, Observer: observer{n.cfg.Node, n.tel.Metrics, n.router, n.roster},
 		Now: n.now, Rand: n.opts.Rand, Logger: n.log, RaftLogger: telemetry.HCLog(n.log.With("shard", shard.ID), "raft"),
+	}
+}
+
+// allowedVersion returns a shard's consensus.Config.LedgerVersion. An added shard also asks the
+// first shard's leader, because its own voters may all be new nodes that know of no held upgrade.
+func (n *Node) allowedVersion(shard placement.Shard) func(context.Context, string) (uint8, error) {
+	return func(ctx context.Context, voter string) (uint8, error) {
+		version, err := n.peers.LedgerVersion(ctx, voter)
+		if err != nil || !shard.Added() {
+			return version, err
+		}
+		switch first := n.roster.LeaderOf(n.cfg.Shards[0].ID); first {
+		case "":
+			return 0, errors.New("the first shard has no leader")
+		case n.cfg.Node, voter:
+			return version, nil
+		default:
+			limit, err := n.peers.LedgerVersion(ctx, first)
+			return min(version, limit), err
+		}
 	}
 }
 
@@ -149,16 +171,29 @@ func (n *Node) newLeaderService(r *replica.Replica, keys *keyfiles.Keeper) (serv
 		CallWallet: func(ctx context.Context, id wallet.ID, call leader.Call, res proto.Message) error {
 			return n.router.Call(ctx, n.router.Slots().Of(id.Slot()), leader.ProcedureOf(call.Request), call, res)
 		},
-		Fenced: func() error { return n.fence.Refusal(r.Shard) },
-		AwaitFence: func(ctx context.Context) {
-			if r.Group.Leads() {
-				n.fence.AwaitVerdicts(ctx, r.Shard)
-			}
-		},
-		// A follower must redirect the call to the leader, however full its own disk is.
-		Admit: func(request proto.Message) bool { return n.disk.Admits(request) || !r.Group.Leads() },
+		Fenced:     func() error { return n.fence.Refusal(r.Shard) },
+		AwaitFence: func(ctx context.Context) { n.fence.AwaitVerdicts(ctx, r.Shard) },
+		Admit:      n.disk.Admits,
 	})
 	return service
+}
+
+// readyOnly lets only a ready leader handle a shard's calls, so that none is answered from a
+// replay (PROTOCOL 20).
+type readyOnly struct {
+	node  string
+	group *consensus.Group
+	next  router.Local
+}
+
+func (r readyOnly) Serve(ctx context.Context, call leader.Call) (proto.Message, error) {
+	// A follower does read the directory for an edge, so that a shard without a quorum does not
+	// stop the launches of the others.
+	err := r.group.AwaitLead(ctx)
+	if _, reads := call.Request.(*edgereelv1.ReadDirectoryRequest); err != nil && (!reads || r.group.Leader() == r.node) {
+		return nil, leader.APIError(err)
+	}
+	return r.next.Serve(ctx, call)
 }
 
 // stopServing removes a diverged or closing replica from routing and gossip.

@@ -53,7 +53,7 @@ func (o *leaderWatch) look(well uint, led bool) {
 // nodes. Unlike c.majority, it does not require those nodes to be healthy.
 func (c *Cluster) led(shard uint32) bool {
 	for _, m := range c.members {
-		if l := c.incarnationOf(m); l == nil || l.gate.isShut() || !l.group(shard).Leads() {
+		if l := c.incarnationOf(m); l == nil || l.gate.isShut() || l.group(shard).Leader() != m.name {
 			continue
 		}
 		reached := 0

@@ -34,7 +34,7 @@ func (c *Cluster) after(m *member) *member { return c.members[(m.number+1)%len(c
 func (c *Cluster) leader(shard uint32) (found *member) {
 	var term uint64
 	for m, l := range c.incarnations() {
-		if !l.group(shard).Leads() {
+		if l.group(shard).Leader() != m.name {
 			continue
 		}
 		if st := l.group(shard).Status(); st.Term > term {

@@ -41,7 +41,7 @@ func (t *probe) run() {
 		}
 		for began := time.Now(); time.Since(began) < probeDuration && pause(probeInterval, t.w.stop); {
 			l := t.w.c.incarnationOf(t.w.c.members[t.node])
-			if l != nil && (answered || l.group(t.seat.shard).Leads()) {
+			if l != nil && (answered || l.group(t.seat.shard).Leader() == l.member.name) {
 				answered = t.look()
 			}
 		}

@@ -6,7 +6,8 @@
 // An acknowledged command has been committed by a quorum and applied on the responding
 // replica. A command that the machine rejects is logged like any other. Every error
 // states whether the command can still take effect. Reads are not linearizable. To
-// read its own write, a caller waits for the index in the response.
+// read its own write, a caller waits for the index in the response. A new leader commits
+// one barrier, and leads ([Group.Leads]) only once it has applied the log up to there.
 //
 // # Concurrency
 //

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -27,8 +28,8 @@ type Machine interface {
 	Restore(snapshot []byte) error
 }
 
-// Config configures a Group. All fields except Join, Guard, Healthy, RaftLogger and
-// InFlight are required.
+// Config configures a Group. All fields except Join, Guard, Healthy, Opening, RaftLogger
+// and InFlight are required.
 type Config struct {
 	// Name of the machine, in errors, logs and snapshots.
 	Name   string
@@ -48,6 +49,9 @@ type Config struct {
 	// Healthy reports whether a node is up. It is required only for membership
 	// changes.
 	Healthy func(node string) bool
+	// Opening runs on a new leader that has applied its log, and may submit commands. The leader
+	// is ready when it returns, so it must not wait long.
+	Opening func(context.Context)
 
 	Logger     *slog.Logger
 	RaftLogger hclog.Logger
@@ -89,10 +93,14 @@ type Group struct {
 	// resigning serializes calls to Resign. Each call acquires the whole slots
 	// semaphore, so two concurrent calls could block each other.
 	resigning sync.Mutex
+	// readyTerm is the last term that this replica has opened as the leader.
+	readyTerm atomic.Uint64
+	// stop ends the goroutine that opens terms.
+	stop context.CancelFunc
 
 	mu     sync.Mutex
 	closed bool
-	work   sync.WaitGroup // commands raft has to answer; Add only while not closed
+	work   sync.WaitGroup // openTerms, and commands raft has to answer; Add only while not closed
 
 	closing  sync.Once
 	closeErr error
@@ -116,29 +124,20 @@ func Open(cfg Config) (*Group, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open %s: %w", cfg.Name, err)
 	}
-	g.raft = g.replica.Raft
+	ctx, stop := context.WithCancel(context.Background())
+	g.raft, g.stop = g.replica.Raft, stop
+	g.work.Go(func() { g.openTerms(ctx) })
 	return g, nil
 }
 
-// Leader returns the leader known to this replica, or "" if there is none.
-func (g *Group) Leader() string {
-	_, id := g.raft.LeaderWithID()
-	return string(id)
-}
-
-// Leads reports whether this replica believes that it is the leader and has had no
-// fatal error.
-func (g *Group) Leads() bool { return g.raft.State() == raft.Leader && g.machine.failure() == nil }
-
 // Submit commits one command and returns the machine's response. Every error is a
 // *consensus.Error. If ctx ends after the command was proposed, its effect is unknown.
+//
+// The command follows the whole log, so Submit does not wait for [Group.Leads]. A caller that
+// builds a command from the state must.
 func (g *Group) Submit(ctx context.Context, command []byte) ([]byte, error) {
-	if err := g.machine.failure(); err != nil {
-		return nil, &consensus.Error{Effect: wallet.NotAppliedRetryable, Code: consensus.CodeUnavailable, Err: err}
-	}
-	if !g.Leads() {
-		// Nothing has been proposed yet, so the command was not applied.
-		return nil, &consensus.Error{Effect: wallet.NotAppliedRetryable, Code: consensus.CodeNotLeader, Leader: g.Leader()}
+	if err := g.checkElected(); err != nil {
+		return nil, err
 	}
 	select {
 	case g.slots <- struct{}{}:
@@ -266,6 +265,7 @@ func (g *Group) Close() error {
 		g.mu.Lock()
 		g.closed = true
 		g.mu.Unlock()
+		g.stop()
 		// Wait first, because Raft may never resolve a command that is pending at
 		// shutdown.
 		g.work.Wait()

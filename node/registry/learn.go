@@ -16,11 +16,15 @@ import (
 
 var errTooLarge = errors.New("a node of v0.7.0 or older cannot follow a registry of this size; upgrade the nodes that `edgereel cluster status` shows with such a version")
 
-// ServeState handles a [MethodState] call from another node.
-func (s *Service) ServeState(body []byte) (_ []byte, err error) {
+// ServeState handles a [MethodState] call from another node. A new leader first applies its log,
+// because [Service.CatchUp] relies on its sequence number.
+func (s *Service) ServeState(ctx context.Context, body []byte) (_ []byte, err error) {
 	var req edgereelv1.RegistryStateRequest
 	if err := proto.Unmarshal(body, &req); err != nil {
 		return nil, fmt.Errorf("read registry state request: %w", err)
+	}
+	if _, err := s.AwaitLead(ctx); err != nil {
+		return nil, err
 	}
 	state := s.State()
 	reply := &edgereelv1.RegistryStateReply{Version: messageVersion, RegistrySeq: state.Seq()}

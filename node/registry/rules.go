@@ -92,19 +92,38 @@ func (s *State) AtLedger6() bool { return s.rules >= actorRules }
 // That was released together with RTP alarms.
 func (s *State) KnowsTenants() bool { return s.rules >= alarmRules }
 
-// raise commits an empty operation to activate the newest rules as soon as all voters
-// support them, instead of waiting for the next push.
+// Opening activates the voters' rules in a new registry, before its leader is ready. It is the
+// group's plain.Config.Opening. If a voter does not respond, the rules are raised later.
+func (s *Service) Opening(ctx context.Context) {
+	// Without the time, no operation can be committed, and an empty registry has nothing else to answer.
+	if s.State().Seq() == 0 && (s.cfg.AwaitTime == nil || s.cfg.AwaitTime(ctx) == nil) {
+		s.activate(ctx)
+	}
+}
+
+// raise activates the newest rules as soon as all voters support them, instead of waiting for
+// the next push.
 func (s *Service) raise(ctx context.Context) {
-	for {
-		if s.Leads() && s.rulesVersion(ctx) > s.State().rules {
-			op := Op{Person: "node " + s.cfg.Node, Reason: "all voters know the newest rules", Found: &Found{}}
-			if _, err := s.Submit(ctx, op); err != nil {
-				s.cfg.Logger.Warn("cannot activate the newest registry rules; retrying", "error", err)
-			}
+	for wait.For(ctx, rulesEvery) {
+		if s.Leads() {
+			s.activate(ctx)
 		}
-		if !wait.For(ctx, rulesEvery) {
-			return
-		}
+	}
+}
+
+// activate commits an empty operation if all voters support newer rules.
+func (s *Service) activate(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, tryTimeout)
+	defer cancel()
+	if s.rulesVersion(ctx) <= s.State().rules {
+		return
+	}
+	id, err := s.NewID()
+	if err == nil {
+		_, _, err = s.commit(ctx, &Op{ID: id, Person: nodePrefix + s.cfg.Node, Reason: "all voters know the newest rules", Found: &Found{}})
+	}
+	if err != nil {
+		s.cfg.Logger.Warn("cannot activate the newest registry rules; retrying", "error", err)
 	}
 }
 

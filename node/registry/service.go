@@ -53,6 +53,7 @@ const (
 type Group interface {
 	Submit(ctx context.Context, command []byte) ([]byte, error)
 	Leads() bool
+	AwaitLead(ctx context.Context) error
 	Leader() string
 }
 
@@ -155,10 +156,25 @@ func (s *Service) State() *State { return s.cfg.Machine.State() }
 // changes.
 func (s *Service) Changed() (*State, <-chan struct{}) { return s.cfg.Machine.Changed() }
 
-// Leads reports whether this node believes that it leads the registry.
+// Leads reports whether this node is the registry's ready leader (PROTOCOL 20).
 func (s *Service) Leads() bool { return s.cfg.Group != nil && s.cfg.Group.Leads() }
 
-// Leader returns the last known leader, or "" if there is none.
+// AwaitLead is like [Service.Leads], but waits up to a second on a node that has just been elected.
+// It returns an error if that node is still not ready, because no other node can answer in its place.
+func (s *Service) AwaitLead(ctx context.Context) (leads bool, _ error) {
+	if s.cfg.Group == nil {
+		return false, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, readTimeout)
+	defer cancel()
+	err := s.cfg.Group.AwaitLead(ctx)
+	if own, ok := errors.AsType[*consensus.Error](err); ok && own.Code == consensus.CodeNotReady {
+		return false, err
+	}
+	return err == nil, nil
+}
+
+// Leader returns the last known leader, or "" if there is none. It is only for routing and display.
 func (s *Service) Leader() string {
 	if s.cfg.Group != nil {
 		return s.cfg.Group.Leader()
@@ -229,7 +245,7 @@ func (s *Service) Submit(ctx context.Context, op Op) (Result, error) {
 // CatchUp waits until the local state includes every operation that any node
 // acknowledged before the call. It waits a second for the leader, and another for the operations.
 func (s *Service) CatchUp(ctx context.Context) {
-	if s.Leads() {
+	if leads, err := s.AwaitLead(ctx); leads || err != nil {
 		return
 	}
 	ask := s.Presumed() // if the leader is unknown, ask every voter
@@ -299,9 +315,6 @@ func unknown(err error) bool {
 // target returns the node for the given attempt. A replica asks its leader. Other attempts
 // alternate between the last known leader and each voter in turn.
 func (s *Service) target(try int) string {
-	if s.Leads() {
-		return s.cfg.Node
-	}
 	if leader := s.Leader(); leader != "" && (s.HasReplica() || try%2 == 0) {
 		return leader
 	}
@@ -356,13 +369,28 @@ func (s *Service) awaitOtherLeader(ctx context.Context, node string) {
 	}
 }
 
-// lead sets the operation's timestamp and rules version, and commits it through this
-// node's Raft group.
+// lead commits an operation if this node is the leader. Otherwise it returns the leader's name.
 func (s *Service) lead(ctx context.Context, op *Op) (Result, string, error) {
 	if s.cfg.Group == nil {
 		return Result{}, "", &consensus.Error{Effect: wallet.NotAppliedRetryable, Code: consensus.CodeNotLeader, Err: errors.New("this node has no vote in the registry")}
 	}
-	if s.cfg.AwaitTime != nil && s.Leads() {
+	if err := s.cfg.Group.AwaitLead(ctx); err != nil {
+		return Result{}, leaderIn(err), err
+	}
+	return s.commit(ctx, op)
+}
+
+func leaderIn(err error) string {
+	if own, ok := errors.AsType[*consensus.Error](err); ok {
+		return own.Leader
+	}
+	return ""
+}
+
+// commit sets the operation's timestamp and rules version, and submits it to this node's Raft
+// group. The node must have applied its log.
+func (s *Service) commit(ctx context.Context, op *Op) (Result, string, error) {
+	if s.cfg.AwaitTime != nil {
 		if err := s.cfg.AwaitTime(ctx); err != nil {
 			return Result{}, "", &consensus.Error{Effect: wallet.NotAppliedRetryable, Code: consensus.CodeUnavailable, Err: err}
 		}
@@ -387,12 +415,7 @@ func (s *Service) lead(ctx context.Context, op *Op) (Result, string, error) {
 	s.awardStep(ctx, "awarding", op)
 	answer, err := s.cfg.Group.Submit(ctx, command)
 	if err != nil {
-		var own *consensus.Error
-		leader := ""
-		if errors.As(err, &own) {
-			leader = own.Leader
-		}
-		return Result{}, leader, err
+		return Result{}, leaderIn(err), err
 	}
 	s.awardStep(ctx, "recorded", op)
 	res, err := DecodeResult(answer)

@@ -56,6 +56,7 @@ type simNode struct {
 	mesh     *transport.Mesh
 	endpoint *transport.Endpoint
 	served   chan error
+	started  chan struct{}
 }
 
 func newSim(t *testing.T) *sim {
@@ -90,7 +91,7 @@ func check(t *testing.T, err error) {
 
 func (s *sim) open(name string) {
 	s.t.Helper()
-	n := &simNode{served: make(chan error, 1)}
+	n := &simNode{served: make(chan error, 1), started: make(chan struct{})}
 	issued, err := s.ca.Issue(transport.IssueConfig{
 		Identity:  transport.Identity{Region: "r-" + name, Node: name, Role: transport.RoleNode},
 		NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(48 * time.Hour),
@@ -111,6 +112,7 @@ func (s *sim) open(name string) {
 		Node: name, Voters: []string{"a", "b", "c"}, Machine: machine, Now: time.Now, Rand: rand.Reader, Logger: slog.New(slog.DiscardHandler),
 	}
 	if name != "edge" {
+		defer close(n.started)
 		s.openGroup(name, n, machine, cfg.Voters)
 		cfg.Group, cfg.Members = n.group, n.group.Voters
 		cfg.LedgerVersion = func(context.Context, string) (uint8, error) { return uint8(s.ledger.Load()), nil }
@@ -125,7 +127,7 @@ func (s *sim) open(name string) {
 		if method == registry.MethodCommand {
 			return n.service.ServeCommand(ctx, body)
 		}
-		return n.service.ServeState(body)
+		return n.service.ServeState(ctx, body)
 	}})
 	check(s.t, err)
 	cfg.Mesh = rpc
@@ -148,6 +150,7 @@ func (s *sim) openGroup(name string, n *simNode, machine *registry.Machine, vote
 		Name: "registry", Node: name, Voters: voters, Timers: consensus.LAN(), Logs: logs, Stable: logs, Snapshots: snaps,
 		Transport: raftnet.New(raftnet.Config{Stream: n.mesh.RaftLayer(simGroup), Timeout: time.Second, MaxInFlight: 4}),
 		Machine:   machine, Logger: slog.New(slog.DiscardHandler), OnFatal: fatal,
+		Opening: func(ctx context.Context) { <-n.started; n.service.Opening(ctx) },
 	})
 	check(s.t, err)
 }

@@ -46,9 +46,13 @@ type potsReply struct {
 
 // ServeCounted handles a [MethodPots] call, including its request to count.
 func (s *Service) ServeCounted(ctx context.Context, body []byte, toVoter bool) ([]byte, error) {
+	leads, err := s.cfg.Registry.AwaitLead(ctx)
+	if err != nil {
+		return nil, err
+	}
 	var recountErr error
 	if req := (potsRequest{}); json.Unmarshal(body, &req) == nil && req.Recount {
-		if recountErr = errNoLeader; s.cfg.Registry.Leads() {
+		if recountErr = errNoLeader; leads {
 			recountErr = s.count(ctx)
 		}
 	}
@@ -56,12 +60,13 @@ func (s *Service) ServeCounted(ctx context.Context, body []byte, toVoter bool) (
 }
 
 // Recount brings this node's pots up to date with every shard, or returns a retryable error.
-func (s *Service) Recount(ctx context.Context) (err error) {
+func (s *Service) Recount(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, recountTimeout)
 	defer cancel()
-	if s.cfg.Registry.Leads() {
+	leads, err := s.cfg.Registry.AwaitLead(ctx)
+	if leads {
 		err = s.count(ctx)
-	} else {
+	} else if err == nil {
 		err = s.follow(ctx, true)
 	}
 	if err != nil {
@@ -80,8 +85,9 @@ func (s *Service) servePots(body []byte, toVoter bool, recountErr error) ([]byte
 	if err := json.Unmarshal(body, &req); err != nil {
 		return nil, fmt.Errorf("read the request for pots: %w", err)
 	}
+	leads := s.cfg.Registry.Leads() // before the state, which may be from the replay until then
 	age, pots := s.age(), s.cfg.Registry.State().Pots()
-	reply := potsReply{Leads: s.cfg.Registry.Leads(), AgeMS: age.Milliseconds(), Seq: pots.Seq}
+	reply := potsReply{Leads: leads, AgeMS: age.Milliseconds(), Seq: pots.Seq}
 	if recountErr != nil {
 		reply.RecountError = recountErr.Error()
 	}
@@ -108,7 +114,8 @@ func (s *Service) Current(ctx context.Context) registry.Pots {
 func (s *Service) Confirmed(ctx context.Context) (_ registry.Pots, ok bool) {
 	ctx, cancel := context.WithTimeout(ctx, 2*callTimeout) // the call, and the entries that it announces
 	defer cancel()
-	ok = !hasPools(s.cfg.Registry.State()) || s.cfg.Registry.Leads() || s.follow(ctx, false) == nil
+	leads, err := s.cfg.Registry.AwaitLead(ctx)
+	ok = err == nil && (leads || !hasPools(s.cfg.Registry.State()) || s.follow(ctx, false) == nil)
 	return s.cfg.Registry.State().Pots(), ok
 }
 

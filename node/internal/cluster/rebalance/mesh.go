@@ -128,10 +128,11 @@ func (s *Service) respond(ctx context.Context, req request) (res response, err e
 	r := s.roster.Replicas.Get(req.Group)
 	switch {
 	case req.Op == opRecord:
+		leads, _ := s.roster.Registry.AwaitLead(ctx) // any node may send its record
 		s.learn(s.roster.Registry.State().Placement())
 		record := s.record.Load()
 		return response{
-			Record: record, HasRegistry: s.roster.RegistryLog != nil, Cached: record == s.cached.Load(), Leads: s.roster.Registry.Leads(), Waiting: *s.waiting.Load(),
+			Record: record, HasRegistry: s.roster.RegistryLog != nil, Cached: record == s.cached.Load(), Leads: leads, Waiting: *s.waiting.Load(),
 		}, nil
 	case req.Group == 0:
 		res, err = s.lead(ctx, req)
@@ -147,7 +148,7 @@ func (s *Service) respond(ctx context.Context, req request) (res response, err e
 			err = fmt.Errorf("%s has applied %d of %d log entries", s.node, st.AppliedIndex, st.LastIndex)
 		}
 		return response{Seq: st.Head.Seq}, err
-	case req.Op == opHandOver && r.Group.Leads() && req.Node != s.node:
+	case req.Op == opHandOver && req.Node != s.node && r.Group.AwaitLead(ctx) == nil:
 		ctx, cancel := context.WithTimeout(ctx, handOverTimeout)
 		defer cancel()
 		return response{Leads: true}, r.Group.GiveTo(ctx, req.Node)

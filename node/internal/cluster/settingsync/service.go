@@ -12,7 +12,6 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/internal/cluster/replica"
 	"github.com/edgereel/edgereel/internal/cluster/shardsettings"
 	"github.com/edgereel/edgereel/internal/util/stall"
@@ -125,17 +124,14 @@ func (s Service) Serve(ctx context.Context, body []byte) ([]byte, error) {
 	return json.Marshal(encoded)
 }
 
-func (s Service) respond(ctx context.Context, req request) ([]wallet.Op, error) {
+func (s Service) respond(ctx context.Context, req request) (_ []wallet.Op, err error) {
 	r := s.Replicas.Get(req.Shard)
-	if r == nil || !r.Group.Leads() {
-		return nil, fmt.Errorf("%s does not lead shard %d", s.Node, req.Shard)
+	if r == nil {
+		return nil, fmt.Errorf("%s has no replica of shard %d", s.Node, req.Shard)
 	}
-	return s.respondAsLeader(ctx, r.Group, req)
-}
-
-func (s Service) respondAsLeader(ctx context.Context, shard Shard, req request) (_ []wallet.Op, err error) {
-	if err := awaitReady(ctx, shard); err != nil {
-		return nil, fmt.Errorf("the leader of shard %d is not ready: %w", req.Shard, err)
+	shard := r.Group
+	if err := shard.AwaitLead(ctx); err != nil {
+		return nil, fmt.Errorf("%s does not lead shard %d: %w", s.Node, req.Shard, err)
 	}
 	var settings shardsettings.Settings
 	switch blocks := len(req.BlocksAfter) == len(wallet.Hash{}); {
@@ -156,17 +152,4 @@ func (s Service) respondAsLeader(ctx context.Context, shard Shard, req request) 
 	}
 	shard.View(func(sh *wallet.Shard) { settings = req.of(sh) })
 	return settings.Ops(s.copied())
-}
-
-// awaitReady waits until a new leader has applied the entries of earlier terms and its bootstrap
-// operations. Until then, its state may lack a block or a halt that was acknowledged. The task
-// commits nothing, and names a wallet because a shard-wide task would hold up the others.
-func awaitReady(ctx context.Context, shard Shard) error {
-	_, err := shard.Submit(ctx, consensus.Task{
-		Wallet: wallet.ID{1}, Priority: consensus.PriorityHigh,
-		Prepare: func(context.Context, func(func(*wallet.Shard))) (wallet.Op, *wallet.Result, error) {
-			return nil, &wallet.Result{Effect: wallet.Applied}, nil
-		},
-	})
-	return err
 }

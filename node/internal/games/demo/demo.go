@@ -19,7 +19,6 @@ import (
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/node/leader"
 	"github.com/edgereel/edgereel/node/rounds"
@@ -37,8 +36,6 @@ const (
 // Replica is the local replica of a real shard. Demos only read it.
 type Replica interface {
 	View(fn func(*wallet.Shard))
-	Leads() bool
-	Leader() string
 	Backlogged() bool
 }
 
@@ -73,7 +70,8 @@ func New(cfg Config) *Service {
 	return &Service{cfg: cfg, rate: rate.NewLimiter(callsPerSecond, callsPerSecond), turn: make(chan struct{}, 1), byWallet: map[wallet.ID]*list.Element{}}
 }
 
-// Wrap returns a handler that serves a shard's demo calls and passes all others to next.
+// Wrap returns a handler that serves a shard's demo calls and passes all others to next. Only
+// the leader may call it.
 func (s *Service) Wrap(next router.Local, replica Replica) router.Local {
 	return &shard{s, next, replica}
 }
@@ -86,11 +84,8 @@ type shard struct {
 
 func (h *shard) Serve(ctx context.Context, call leader.Call) (proto.Message, error) {
 	s := h.demos
-	switch {
-	case call.Principal.GetDemoCurrency() == "":
+	if call.Principal.GetDemoCurrency() == "" {
 		return h.next.Serve(ctx, call)
-	case !h.replica.Leads():
-		return nil, leader.APIError(&consensus.Error{Effect: wallet.NotAppliedRetryable, Code: consensus.CodeNotLeader, Leader: h.replica.Leader()})
 	}
 	defer s.waiting.Add(-1)
 	if s.waiting.Add(1) <= maxWaiting && !h.replica.Backlogged() && s.rate.AllowN(s.cfg.Now(), 1) {

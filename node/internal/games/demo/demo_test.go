@@ -22,8 +22,6 @@ type leadingShard struct {
 	backlogged bool
 }
 
-func (*leadingShard) Leads() bool        { return true }
-func (*leadingShard) Leader() string     { return "" }
 func (s *leadingShard) Backlogged() bool { return s.backlogged }
 
 func heapBytes() int {

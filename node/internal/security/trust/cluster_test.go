@@ -126,6 +126,7 @@ func (c *trio) rotate(kind string) (id string) {
 type soleGroup struct{ *registry.Machine }
 
 func (g soleGroup) Submit(_ context.Context, command []byte) ([]byte, error) { return g.Apply(command) }
+func (soleGroup) AwaitLead(context.Context) error                            { return nil }
 func (soleGroup) Leads() bool                                                { return true }
 func (soleGroup) Leader() string                                             { return "a" }
 
