@@ -4,9 +4,11 @@ import (
 	"context"
 	"slices"
 
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/internal/cluster/placement"
 	"github.com/edgereel/edgereel/internal/cluster/replica"
+	"github.com/edgereel/edgereel/node/leader"
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/node/releases"
 	"github.com/edgereel/edgereel/storage/blobs"
@@ -76,6 +78,12 @@ func (n *Node) ConfirmedPots(ctx context.Context) (registry.Pots, bool) { return
 // AllowedVersion returns the ledger version that this node, as a shard's leader, gets for a voter.
 func (n *Node) AllowedVersion(ctx context.Context, shard placement.Shard, voter string) (uint8, error) {
 	return n.allowedVersion(shard)(ctx, voter)
+}
+
+// ReadDirectory sends a shard a call that commits nothing.
+func (n *Node) ReadDirectory(ctx context.Context, shard uint32) error {
+	call := leader.Call{Request: &edgereelv1.ReadDirectoryRequest{}}
+	return n.router.Call(ctx, n.router.Slots().Shards()[shard-1], leader.ProcedureOf(call.Request), call, &edgereelv1.ReadDirectoryResponse{})
 }
 
 // OnClose adds a component that Close stops first.

@@ -9,8 +9,11 @@ import (
 
 	"github.com/edgereel/edgereel/internal/cluster/placement"
 	"github.com/edgereel/edgereel/internal/testkit/poll"
+	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/wallet"
 )
+
+var closely = poll.Schedule{Limit: time.Minute, Interval: time.Millisecond}
 
 // A report from a leader's snapshot would make the prizes that were paid since count as unpaid.
 func TestJackpot_AReplayingLeaderReportsNothing(t *testing.T) {
@@ -33,7 +36,7 @@ func TestJackpot_AReplayingLeaderReportsNothing(t *testing.T) {
 				step(i)
 			}
 		}
-		closely, confirmed := poll.Schedule{Limit: time.Minute, Interval: time.Millisecond}, make(chan struct{})
+		confirmed := make(chan struct{})
 		go func() {
 			defer close(confirmed)
 			closely.Until(c.T, "the registry's election", func() bool {
@@ -60,6 +63,27 @@ func TestJackpot_AReplayingLeaderReportsNothing(t *testing.T) {
 			return false
 		})
 		<-confirmed
+	})
+}
+
+func TestNewLeader_ReadsTheDirectoryOnlyOnceReady(t *testing.T) {
+	withPods(t, 3, func(t *testing.T, p *pods) {
+		for i := range p.configs {
+			p.start(t, i)
+		}
+		var elected *node.Node
+		closely.Until(t, "an election", func() bool {
+			for i, n := range p.nodes {
+				if elected = n; n.Group(1).Leader() == p.configs[i].Node {
+					return true
+				}
+			}
+			return false
+		})
+		before := elected.Group(1).Leads()
+		if err := elected.ReadDirectory(t.Context(), 1); err != nil || before || !elected.Group(1).Leads() {
+			t.Errorf("ready before the read: %t, after it: %t; %v", before, elected.Group(1).Leads(), err)
+		}
 	})
 }
 
