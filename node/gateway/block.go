@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strconv"
@@ -116,7 +117,7 @@ func (o blocker) order(ctx context.Context, player string, allowUnknown bool, or
 		}
 		// An interrupted call with another key may have lifted the block in only some shards.
 		if code := wallet.Code(api.DetailOf(err).GetCode()); newest.GetBlocksNumber() != 0 && (code == wallet.CodeUnknownBlock || code == wallet.CodeSelfExcluded) {
-			if _, left := o.spread(ctx, player, repairOrder(order, newest), nil); left != nil {
+			if _, _, left := o.enforce(ctx, home, player, repairOrder(order, newest), newest, nil); left != nil {
 				return nil, left
 			}
 		}
@@ -125,12 +126,12 @@ func (o blocker) order(ctx context.Context, player string, allowUnknown bool, or
 	if order.Number = decided.GetNumber(); order.GetChange() != nil {
 		order.Number, order.Copy = decided.GetBlocksNumber(), decided.GetBlocks()
 	}
-	wallets, err := o.spread(ctx, player, order, walletsOf(found, errs))
+	wallets, later, err := o.enforce(ctx, home, player, order, newest, walletsOf(found, errs))
 	if d := api.DetailOf(err); d.GetEffect() == edgereelv1.Effect_EFFECT_NOT_APPLIED_RETRYABLE || isRedirect(err) {
 		// The wallets' nodes could not repeat the whole call, so they are not named.
 		err = api.Refuse("shards_left", "the order about player %q is stored, but has not reached every wallet (%s)", player, d.GetCode())
 	}
-	return &edgereelv1.BlockPlayerResponse{Wallets: wallets, Blocks: activeBlocks(decided)}, err
+	return &edgereelv1.BlockPlayerResponse{Wallets: wallets, Blocks: activeBlocks(cmp.Or(later, decided))}, err
 }
 
 // mayWeaken reports whether an order could remove a restriction, whatever blocks the player has
@@ -198,11 +199,41 @@ func activeBlocks(found *edgereelv1.FindPlayerResponse) []*edgereelv1.BlockRecor
 	return slices.DeleteFunc(slices.Clone(found.GetBlocks().GetRecords()), func(b *edgereelv1.BlockRecord) bool { return !b.GetActive() })
 }
 
+// enforce spreads a numbered order. A wallet or a shard drops it if it has a higher number. That is
+// usually a concurrent order's, but it can also come from changes that the deciding shard has lost.
+// That shard then adds the blocks that were not in its list before the order, and the result is
+// spread instead. later is the deciding shard's list in either case, and otherwise nil.
+func (o blocker) enforce(
+	ctx context.Context, home router.Shard, player string, order *edgereelv1.PlayerOrder, before *edgereelv1.FindPlayerResponse, known []claimed,
+) (wallets []*edgereelv1.BlockedWallet, later *edgereelv1.FindPlayerResponse, err error) {
+	wallets, newer, err := o.spread(ctx, player, order, known)
+	if err != nil || len(newer) == 0 || order.GetCopy() == nil {
+		return wallets, nil, err
+	}
+	ahead := newestCopy(newer, make([]error, len(newer)))
+	unite := repairOrder(order, ahead)
+	unite.Copy = &edgereelv1.BlockRecords{Records: slices.DeleteFunc(activeBlocks(ahead), func(b *edgereelv1.BlockRecord) bool {
+		return slices.ContainsFunc(before.GetBlocks().GetRecords(), func(had *edgereelv1.BlockRecord) bool { return proto.Equal(had, b) })
+	})}
+	later = &edgereelv1.FindPlayerResponse{}
+	err = o.routeTo(ctx, home, &edgereelv1.FindPlayerRequest{Player: player, Unite: unite}, later)
+	if err != nil || later.GetBlocksNumber() < ahead.GetBlocksNumber() { // a leader of v0.8.0 only reads
+		return nil, nil, api.Refuse("shards_left", "the order about player %q is stored, but shard %d has not confirmed that every wallet has it", player, home.ID)
+	}
+	if slices.ContainsFunc(newer, func(n *edgereelv1.FindPlayerResponse) bool { return n.GetBlocksNumber() != later.GetBlocksNumber() }) {
+		// Whatever drops this copy has got its own from the deciding shard since.
+		wallets, _, err = o.spread(ctx, player, repairOrder(order, later), known)
+	}
+	return wallets, later, err
+}
+
 // spread records a numbered order in every shard of the player directory, and applies it to each of
 // the player's wallets. The known wallets get it meanwhile, and any others once the directory has
 // listed them. If some shards are unreachable, it still updates the rest, and returns an error so
-// that the caller retries.
-func (o blocker) spread(ctx context.Context, player string, order *edgereelv1.PlayerOrder, known []claimed) ([]*edgereelv1.BlockedWallet, error) {
+// that the caller retries. newer holds the copies that have a higher number than the order.
+func (o blocker) spread(
+	ctx context.Context, player string, order *edgereelv1.PlayerOrder, known []claimed,
+) (_ []*edgereelv1.BlockedWallet, newer []*edgereelv1.FindPlayerResponse, _ error) {
 	var first walletOrders
 	var early sync.WaitGroup
 	early.Go(func() { first = o.orderWallets(ctx, known, order) })
@@ -211,24 +242,30 @@ func (o blocker) spread(ctx context.Context, player string, order *edgereelv1.Pl
 	early.Wait()
 	what := "the order about player " + strconv.Quote(player)
 	if err := partialFailure(what, slices.Concat(first.shards, rest.shards), slices.Concat(first.errs, rest.errs)); err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	return slices.Concat(first.blocked, rest.blocked), partialFailure(what, shards, errs)
+	var wallets []*edgereelv1.BlockedWallet
+	for _, w := range slices.Concat(first.blocked, rest.blocked) {
+		wallets = append(wallets, &edgereelv1.BlockedWallet{Wallet: w.GetWallet(), Position: w.GetPosition(), Block: w.GetBlock(), SessionsEnded: w.GetSessionsEnded()})
+		found = append(found, w.GetNewer())
+	}
+	newer = slices.DeleteFunc(found, func(f *edgereelv1.FindPlayerResponse) bool { return f.GetBlocksNumber() <= order.GetNumber() })
+	return wallets, newer, partialFailure(what, shards, errs)
 }
 
 // walletOrders holds the result of an order in each of several wallets.
 type walletOrders struct {
-	blocked []*edgereelv1.BlockedWallet
+	blocked []*edgereelv1.BlockWalletResponse
 	shards  []router.Shard
 	errs    []error
 }
 
 func (o blocker) orderWallets(ctx context.Context, list []claimed, order *edgereelv1.PlayerOrder) walletOrders {
-	r := walletOrders{make([]*edgereelv1.BlockedWallet, len(list)), make([]router.Shard, len(list)), make([]error, len(list))}
+	r := walletOrders{make([]*edgereelv1.BlockWalletResponse, len(list)), make([]router.Shard, len(list)), make([]error, len(list))}
 	var work sync.WaitGroup
 	for i, w := range list {
 		work.Go(func() {
-			r.blocked[i] = &edgereelv1.BlockedWallet{}
+			r.blocked[i] = &edgereelv1.BlockWalletResponse{}
 			r.shards[i], r.errs[i] = o.routeToClaimed(ctx, w, &edgereelv1.BlockWalletRequest{Wallet: w.id, Order: order}, r.blocked[i])
 		})
 	}

@@ -111,7 +111,7 @@ func (e *erasure) eraseReasons(ctx context.Context) error {
 		}
 	}
 	e.directory = someShards{e.operators, holders}
-	_, err := e.spread(ctx, player, repairOrder(order, e.blocks), nil)
+	_, _, err := e.spread(ctx, player, repairOrder(order, e.blocks), nil)
 	return err
 }
 

@@ -1,8 +1,10 @@
 package leader
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"slices"
 
 	"google.golang.org/protobuf/proto"
 
@@ -58,10 +60,14 @@ func (s *Service) findPlayer(ctx context.Context, call *Call, req *edgereelv1.Fi
 	var op wallet.Op = &wallet.Read{}
 	decide := undecided
 	person := wallet.Hash(s.cfg.Directory.Lookup(call.Principal.GetOperator(), req.GetPlayer(), ""))
-	if req.GetOrder() != nil {
-		b := order(call, req.GetOrder())
+	asked := cmp.Or(req.GetUnite(), req.GetOrder())
+	if asked != nil {
+		b := order(call, asked)
 		b.Lookup, op = person, b
 		decide = func(sh *wallet.Shard) (_ *wallet.Result, err error) {
+			if req.GetUnite() != nil {
+				return nil, unite(sh, b, asked)
+			}
 			if b.Copy == nil && b.Number == 0 {
 				err = s.checkArea(sh, call.Principal.GetOperator(), person)
 			}
@@ -80,7 +86,7 @@ func (s *Service) findPlayer(ctx context.Context, call *Call, req *edgereelv1.Fi
 	noted, err := s.commitKeyed(ctx, call, wallet.ID(person[:16]), op, decide, func() (wallet.Op, error) { return op, nil })
 	// An order that changes nothing repeats the one in force, whose record may be pruned.
 	repeated := storage.IsPruned(err)
-	if err != nil && !repeated && (req.GetOrder() != nil || !isCode(err, wallet.CodeUnknownWallet)) { // the empty read is only a barrier, and always fails with this code
+	if err != nil && !repeated && (asked != nil || !isCode(err, wallet.CodeUnknownWallet)) { // the empty read is only a barrier, and always fails with this code
 		return nil, err
 	}
 	res, err := s.playerEntries(ctx, call, req.GetPlayer())
@@ -90,6 +96,19 @@ func (s *Service) findPlayer(ctx context.Context, call *Call, req *edgereelv1.Fi
 		}
 	}
 	return res, err
+}
+
+// unite makes b a copy of the shard's own records, with those of another copy if that has a higher
+// number. It runs in the proposer, so that it overwrites no concurrent block or unblock.
+func unite(sh *wallet.Shard, b *wallet.Block, other *edgereelv1.PlayerOrder) error {
+	own, err := sh.PlayerBlock(b.Lookup)
+	list := own.All(wallet.BlockOrigin{Reason: b.Reason, Person: b.Person})
+	if b.Number = own.Number; other.GetNumber() > own.Number {
+		added := slices.DeleteFunc(blockRecords(other.GetCopy()), func(r wallet.BlockRecord) bool { return slices.Contains(list, r) })
+		list, b.Number = slices.Concat(added, list), other.GetNumber()+1
+	}
+	b.Copy, b.Blocked = &list, list.Blocked(sh.ClockMS())
+	return err
 }
 
 // checkUnsigned runs in the proposer, which takes a player's orders one at a time. A check in the
@@ -144,7 +163,14 @@ func (s *Service) blockWallet(ctx context.Context, call *Call, req *edgereelv1.B
 		return nil, err
 	}
 	block, err := s.playerBlock(ctx, res.View)
-	return &edgereelv1.BlockedWallet{Wallet: WalletMessage(res.View), Position: s.position(res), Block: block, SessionsEnded: ended}, err
+	blocked := &edgereelv1.BlockWalletResponse{Wallet: WalletMessage(res.View), Position: s.position(res), Block: block, SessionsEnded: ended}
+	s.cfg.Group.View(func(sh *wallet.Shard) {
+		if own, _ := sh.WalletBlock(id); own.Number > op.Number {
+			records := own.All(wallet.BlockOrigin{Reason: block.GetReason(), Person: block.GetPerson(), TimeMS: block.GetTimeMs()})
+			blocked.Newer = &edgereelv1.FindPlayerResponse{Blocks: blockMessages(records, sh.ClockMS()), BlocksNumber: own.Number}
+		}
+	})
+	return blocked, err
 }
 
 // endSessions closes a blocked player's sessions, which reveals their server seeds. It

@@ -20,10 +20,10 @@ func TestBlockWallet(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	order := func(key string, play bool) *edgereelv1.BlockedWallet {
+	order := func(key string, play bool) *edgereelv1.BlockWalletResponse {
 		t.Helper()
 		b.backOffice()
-		res, err := serve[*edgereelv1.BlockedWallet](b, &edgereelv1.BlockWalletRequest{
+		res, err := serve[*edgereelv1.BlockWalletResponse](b, &edgereelv1.BlockWalletRequest{
 			Wallet: b.wallet.String(), Order: &edgereelv1.PlayerOrder{Key: key, Person: "ann", Reason: "case 7", Play: play, Deposits: play},
 		}, "")
 		if err != nil {
@@ -117,7 +117,7 @@ func TestLegacyBlock_WorksWithoutItsJournalRecord(t *testing.T) {
 	b := newBench(t, oneshard.Operator, nil)
 	b.backOffice()
 	order := &edgereelv1.PlayerOrder{Key: "old", Person: "ann", Reason: "case 7", Play: true, Withdrawals: true}
-	if _, err := serve[*edgereelv1.BlockedWallet](b, &edgereelv1.BlockWalletRequest{Wallet: b.wallet.String(), Order: order}, ""); err != nil {
+	if _, err := serve[*edgereelv1.BlockWalletResponse](b, &edgereelv1.BlockWalletRequest{Wallet: b.wallet.String(), Order: order}, ""); err != nil {
 		t.Fatal(err)
 	}
 	request := &edgereelv1.FindPlayerRequest{Player: "anna", Order: order}

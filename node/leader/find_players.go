@@ -56,7 +56,7 @@ func (s *Service) orderListed(ctx context.Context, call Call, item *edgereelv1.F
 	order.Number = item.GetNumber()
 	res, err := s.findPlayer(ctx, &call, &edgereelv1.FindPlayerRequest{Player: item.GetPlayer(), Order: order})
 	found, _ := res.(*edgereelv1.FindPlayerResponse)
-	if item.GetNumber() != 0 {
+	if item.GetNumber() != 0 && found.GetBlocksNumber() <= item.GetNumber() {
 		found = &edgereelv1.FindPlayerResponse{Wallets: found.GetWallets(), Currencies: found.GetCurrencies()}
 	}
 	return found, err
