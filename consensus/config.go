@@ -116,6 +116,8 @@ type Config struct {
 	// of a cluster that lost its quorum. It is then the old cluster's name. The shard
 	// adopts the old cluster's state and starts a new epoch before the first request.
 	RecoveredFrom string
+	// RecoveredEpoch is that epoch, or 0 for the one after the shard's own.
+	RecoveredEpoch uint32
 
 	// Guard keeps this replica out of the group if it has lost votes or entries that
 	// it acknowledged (PROTOCOL 22). If nil, the check is disabled.

@@ -47,6 +47,7 @@ import (
 	"github.com/edgereel/edgereel/node/internal/mesh/peers"
 	"github.com/edgereel/edgereel/node/internal/mesh/relay"
 	"github.com/edgereel/edgereel/node/internal/recovery/history"
+	"github.com/edgereel/edgereel/node/internal/recovery/rebuild"
 	"github.com/edgereel/edgereel/node/internal/recovery/repair"
 	"github.com/edgereel/edgereel/node/internal/recovery/retention"
 	"github.com/edgereel/edgereel/node/internal/security/digests"
@@ -124,8 +125,8 @@ type Node struct {
 	manager         *replica.Manager
 	incarnation     consensus.Life
 	gate            *consensus.Gate
-	// recovered is the ID of the cluster from which the data was recovered, or empty.
-	recovered string
+	// recovered is zero unless the data was recovered from another cluster.
+	recovered rebuild.Recovered
 	games     catalog.Games
 	// failedSelfTest is set if the compiler computed wrong outcomes at the start.
 	failedSelfTest bool

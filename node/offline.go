@@ -53,7 +53,8 @@ type RecoverOptions struct {
 	// From lists the data directories of other surviving nodes, which must be stopped.
 	From []string
 	// AllowMissing lets the recovery succeed even if no surviving node has a required
-	// game module or rotated key. It is treated as true if From is empty.
+	// game module or rotated key, which it always does if From is empty. It also accepts
+	// disks that a restore has replaced.
 	AllowMissing bool
 	// SegmentRecords is the journal's segment size, or 0 for the default.
 	SegmentRecords uint32

@@ -17,7 +17,7 @@ func (n *Node) startFence() error {
 		return nil
 	}
 	cfg := fence.Config{
-		Cluster: n.cfg.Cluster, DataDir: n.cfg.Data, RecoveredFrom: n.recovered, Interval: 4 * n.opts.BackupInterval,
+		Cluster: n.cfg.Cluster, DataDir: n.cfg.Data, RecoveredFrom: n.recovered.Cluster, Interval: 4 * n.opts.BackupInterval,
 		UploadInterval: cmp.Or(n.opts.BackupInterval, n.cfg.Backup.Interval()), Mesh: n.rpc, Peers: n.roster.AlivePeers, Metrics: n.tel.Metrics, Log: n.log,
 		Replica: n.comparedReplica, LeaderOf: n.roster.LeaderOf, AreaOf: n.areaOfShard, Held: n.heldShards, Epoch: n.epochOf,
 	}

@@ -120,7 +120,8 @@ func (n *Node) startShards() error {
 
 func (n *Node) groupConfig(shard placement.Shard, compare *consensus.CompareConfig) consensus.Config {
 	return consensus.Config{
-		Cluster: n.cfg.Cluster, RecoveredFrom: n.recovered, Node: n.cfg.Node, HomeOf: n.roster.HomeOf(shard.ID), StandIn: n.standIn,
+		Cluster: n.cfg.Cluster, RecoveredFrom: n.recovered.Cluster, RecoveredEpoch: n.recovered.Epoch,
+		Node: n.cfg.Node, HomeOf: n.roster.HomeOf(shard.ID), StandIn: n.standIn,
 		Timers: peers.Timers(&n.cfg, n.store), Transport: n.raftTransport(shard.ID), QueueSize: n.cfg.Limits.Queue, Cores: n.cores, Load: &n.load,
 		Peers: n.peers, Up: n.peers.Up, Witness: peers.Witness{Mesh: n.mesh, RPC: n.rpc}, LedgerVersion: n.allowedVersion(shard),
 		Compare: compare, Bootstrap: n.games.Bootstrap, Observer: observer{n.cfg.Node, n.tel.Metrics, n.router, n.roster},

@@ -114,3 +114,17 @@ func TestDecode_DetectsEveryFlippedByte(t *testing.T) {
 		}
 	}
 }
+
+func TestTree_NextEpoch(t *testing.T) {
+	tree := Tree{}.WithEpoch(4)
+	tree = tree.With(tree.DeclareArea(AreaTakeover{Cluster: "a", Name: "us", Epoch: 3, Shards: []uint32{1}}, 0))
+	for shown, want := range map[uint32]uint32{1: 5, 4: 5, 9: 10} {
+		if got := tree.NextEpoch(shown); got != want {
+			t.Errorf("epoch %d is followed by %d, want %d", shown, got, want)
+		}
+	}
+	// A verification has no new ID, and these records have no parent.
+	if tree.AreaEpoch("a") != 3 || len(tree.Clusters()) > 0 || tree.IsSource("") {
+		t.Errorf("an epoch's record describes an area or a cluster: %+v", tree.Records())
+	}
+}

@@ -16,7 +16,8 @@ import (
 type Role string
 
 const (
-	// Undeclared counts as a successor for player protections, but stops no other cluster.
+	// Undeclared counts as a successor for player protections, but stops no other cluster. It is the
+	// role after a recovery from quorum loss, and after a restore without a role up to v0.8.0.
 	Undeclared Role = ""
 	// Takeover replaces the other clusters, which then refuse writes.
 	Takeover Role = "takeover"
@@ -45,7 +46,7 @@ type Record struct {
 	Replaces []string `json:"replaces,omitempty"`
 	// WrittenMS is only for display.
 	WrittenMS int64 `json:"written_ms,omitzero"`
-	// Area is set only in the result of [Tree.DeclareArea], which describes no cluster.
+	// Area is set only by [Tree.DeclareArea] and [Tree.WithEpoch], whose records describe no cluster.
 	Area *AreaTakeover `json:"area,omitempty"`
 
 	Origin

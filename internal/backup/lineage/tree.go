@@ -177,7 +177,7 @@ func (t Tree) Unreached(r Record, backedUp []string) []string {
 
 // IsSource reports whether another cluster started with a cluster's ledger or player protections.
 func (t Tree) IsSource(cluster string) bool {
-	return slices.ContainsFunc(t.Records(), func(r Record) bool {
+	return cluster != "" && slices.ContainsFunc(t.Records(), func(r Record) bool {
 		return r.Parent == cluster || slices.Contains(r.Earlier, cluster) || len(r.Merged[cluster]) > 0
 	})
 }

@@ -208,7 +208,7 @@ func (a *AreaJob) record(ctx context.Context, epoch uint32) error {
 	if err := rel.read(ctx); err != nil {
 		return err
 	}
-	epoch = max(epoch, rel.tree.AreaEpoch(a.cfg.Cluster)+1)
+	epoch = rel.tree.NextEpoch(epoch - 1) // another restore may have taken the trial's since
 	record := rel.tree.DeclareArea(lineage.AreaTakeover{Cluster: a.cfg.Cluster, Name: a.cfg.Area, Epoch: epoch, Shards: a.shards()}, a.cfg.Now().UnixMilli())
 	if err := rel.target.Write(ctx, a.job.newest.Keys.SigningKey, rel.tree.With(record)); err != nil {
 		return fmt.Errorf("record the takeover: %w; allow writes to %s in the target, and repeat the command", err, lineage.Prefix)
@@ -248,13 +248,12 @@ func (r *run) checkNewest(ctx context.Context) error {
 	return nil
 }
 
-// leastEpoch is above those of the restored areas. Such an epoch may be missing from the backup of
-// its own shards, while others have its block numbers, and profiles that resume its outboxes.
-func (r *run) leastEpoch() uint32 {
-	if r.area != nil && r.area.epoch != 0 {
+// nextEpoch returns an epoch above shown. An area's second build keeps the one that it has recorded.
+func (r *run) nextEpoch(shown uint32) uint32 {
+	if r.area != nil && r.area.epoch > shown {
 		return r.area.epoch
 	}
-	return r.relatives.tree.AreaEpoch(r.cfg.Cluster) + 1
+	return r.relatives.tree.NextEpoch(shown)
 }
 
 // restores reports whether the run writes a shard.

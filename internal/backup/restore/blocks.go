@@ -34,7 +34,11 @@ type newestBlocks struct {
 }
 
 func (b *newestBlocks) add(s *wallet.Shard, journal *storage.Journal, cluster string) error {
-	b.epoch, b.version = max(b.epoch, s.Head().Epoch), max(b.version, s.Head().Version)
+	epoch, err := shardsettings.HighestEpoch(s)
+	if err != nil {
+		return err
+	}
+	b.epoch, b.version = max(b.epoch, epoch), max(b.version, s.Head().Version)
 	players, err := s.PlayerBlocks()
 	for player, state := range players {
 		known := cmp.Or(b.players[player], &block{})

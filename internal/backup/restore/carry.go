@@ -60,7 +60,7 @@ func (r *run) meta() wallet.Meta {
 // version, so that a block from any shard is valid in all of them and ranks below the new
 // cluster's own blocks.
 func (r *run) startEpoch(ctx context.Context, blocks *newestBlocks) error {
-	r.result.Epoch = max(blocks.epoch+1, r.leastEpoch())
+	r.result.Epoch = r.nextEpoch(blocks.epoch)
 	var all []shardsettings.Settings
 	for _, s := range r.allShards() {
 		all = append(all, shardsettings.Of(s.newest))

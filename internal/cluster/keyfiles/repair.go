@@ -4,11 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math"
 	"slices"
 	"time"
 
-	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -67,9 +65,6 @@ func (k *Keeper) scrub(ctx context.Context, files []wallet.KeyFile) {
 	}
 }
 
-// errFull ends a scan of the journal.
-var errFull = errors.New("the key file is full")
-
 // rebuild restores the last of the files from the journal.
 func (k *Keeper) rebuild(ctx context.Context, files []wallet.KeyFile) error {
 	earlier := files[:len(files)-1]
@@ -80,23 +75,11 @@ func (k *Keeper) rebuild(ctx context.Context, files []wallet.KeyFile) error {
 			return len(hits) > 0, err
 		})
 	})
-	if b == nil {
-		return errors.New("its ids had expired before ledger version 11")
+	content, err := fill(ctx, b, k.cfg.Journal.Scan)
+	if err != nil {
+		return err
 	}
-	err := k.cfg.Journal.Scan(b.FirstSeq, math.MaxUint64, func(r storage.Record) error {
-		if b.Full() {
-			return errFull
-		}
-		return errors.Join(b.Add(r.Input, r.Result), ctx.Err())
-	})
-	content, mismatch := b.Content() // the journal may lack only records that the file does not need
-	switch {
-	case mismatch == nil:
-		return k.storeMissing(files[len(earlier)], content)
-	case err == nil || errors.Is(err, errFull):
-		return mismatch
-	}
-	return err
+	return k.storeMissing(files[len(earlier)], content)
 }
 
 // storeMissing stores a file that the shard already names.

@@ -19,6 +19,7 @@ import (
 	"github.com/edgereel/edgereel/api/token"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/internal/backup"
+	"github.com/edgereel/edgereel/internal/backup/lineage"
 	"github.com/edgereel/edgereel/internal/backup/restore"
 	"github.com/edgereel/edgereel/internal/backup/target"
 	"github.com/edgereel/edgereel/internal/cluster/keyfiles"
@@ -256,7 +257,7 @@ func (c *cluster) startBackup() *backedUp {
 	c.must(err)
 	c.Cleanup(func() { c.must(store.Close()) })
 	return &backedUp{c, restore.Config{
-		ReaderConfig: backup.ReaderConfig{Store: store, Cluster: "test", Identities: []age.Identity{key}}, Target: to, AtMS: backup.Latest,
+		ReaderConfig: backup.ReaderConfig{Store: store, Cluster: "test", Identities: []age.Identity{key}}, Target: to, AtMS: backup.Latest, Role: lineage.Copy,
 		NewRegistry: func() restore.Registry { return bareRegistry{registry.NewMachine()} }, Now: time.Now, Rand: rand.Reader,
 	}}
 }
@@ -287,20 +288,29 @@ func (b *backedUp) backUp() {
 
 // restoreAlone restores the backup for one voter, and returns that voter's key files.
 func (b *backedUp) restoreAlone() (*restore.Result, keyfiles.Dir) {
+	result, data, err := b.restoreAs("next")
+	b.must(err)
+	return result, keyfiles.DirOf(data, 1)
+}
+
+// restoreAs restores the backup for one voter, and returns its data directory.
+func (b *backedUp) restoreAs(cluster string) (_ *restore.Result, data string, _ error) {
 	job, err := restore.Open(b.Context(), b.restore)
 	b.must(err)
 	own := b.configs["ap1"]
 	plan, err := job.Fit(provision.Plan{
-		Cluster: "next", Voters: func(int) []string { return []string{"ap1"} },
+		Cluster: cluster, Voters: func(int) []string { return []string{"ap1"} },
 		Nodes: []provision.Node{{Peer: own.Self(), Config: config.Config{Addresses: own.Addresses}}},
 	})
 	b.must(err)
 	dir := filepath.Join(b.TempDir(), "next")
 	result, err := job.Run(b.Context(), plan, dir)
-	b.must(err)
+	if err != nil {
+		return nil, "", err
+	}
 	restored, err := restore.NodeConfig(provision.Folder(dir), "ap1")
 	b.must(err)
-	return result, keyfiles.DirOf(restored.Data, 1)
+	return result, restored.Data, nil
 }
 
 func TestKeyFiles_AreBackedUpAndRestored(t *testing.T) {

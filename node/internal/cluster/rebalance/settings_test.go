@@ -81,11 +81,16 @@ func (c *cluster) recoverAlone(shards uint32) {
 		})
 	}
 	c.stop(slices.Collect(maps.Keys(c.nodes))...)
-	cfg := c.configs["ap1"]
-	result, err := node.RecoverFrom(c.Context(), cfg, "next", node.RecoverOptions{SegmentRecords: 16})
+	result, err := node.RecoverFrom(c.Context(), c.configs["ap1"], "next", node.RecoverOptions{SegmentRecords: 16})
 	if err != nil || len(result.Missing) > 0 {
 		c.Fatalf("recovered %+v: %v", result, err)
 	}
+	c.startRecovered(shards)
+}
+
+// startRecovered starts ap1 as the only voter of the cluster next.
+func (c *cluster) startRecovered(shards uint32) {
+	cfg := c.configs["ap1"]
 	plan := provision.Plan{Cluster: "next", Shards: 1, Nodes: []provision.Node{{Peer: cfg.Self(), Config: config.Config{Addresses: cfg.Addresses, Operators: cfg.Operators}}}}
 	made, err := provision.Prepare(provision.Folder(c.TempDir()), plan, time.Now())
 	c.must(err)
@@ -99,7 +104,7 @@ func (c *cluster) recoverAlone(shards uint32) {
 			_, err := c.leaderOf(shard).Submit(c.Context(), consensus.Propose(wallet.ID{}, &wallet.Operator{Meta: byStaff, Operator: "later"}))
 			return err
 		})
-		if head := c.leaderOf(shard).Status().Head; head.Cluster != "next" || head.Epoch != 2 {
+		if head := c.leaderOf(shard).Status().Head; head.Cluster != "next" || head.Epoch < 2 || head.Epoch != c.leaderOf(1).Status().Head.Epoch {
 			c.Fatalf("shard %d is at %+v", shard, head)
 		}
 	}

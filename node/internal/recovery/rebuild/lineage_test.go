@@ -23,7 +23,7 @@ func TestPrepare_RefusesTheIDOfATestCopy(t *testing.T) {
 		t.Errorf("got %v, want %v", err, errUsedID)
 	}
 	for _, cfg.Cluster = range []string{"prod-3", "first-attempt"} {
-		if err := cfg.checkLineage(); err != nil {
+		if err := cfg.checkID(tree); err != nil {
 			t.Error(err)
 		}
 	}

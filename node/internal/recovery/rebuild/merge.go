@@ -15,13 +15,12 @@ import (
 	"github.com/edgereel/edgereel/node/internal/recovery/datadir"
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/storage/blobs"
-	"github.com/edgereel/edgereel/wallet"
 )
 
 // mergeBlobsAndKeys copies the blobs and rotated keys from all surviving data
 // directories into dir. It returns a description of each required game module or key
 // that it could not find. A missing item is an error unless AllowMissing is set.
-func (cfg *Config) mergeBlobsAndKeys(ctx context.Context, dir string, releases *registry.State, shards map[uint32]*wallet.Shard) (missing []string, err error) {
+func (cfg *Config) mergeBlobsAndKeys(ctx context.Context, dir string, releases *registry.State) (missing []string, err error) {
 	modules, err := cfg.mergeBlobs(ctx, dir, releases)
 	if err != nil {
 		return nil, fmt.Errorf("merge the blobs: %w", err)
@@ -30,11 +29,7 @@ func (cfg *Config) mergeBlobsAndKeys(ctx context.Context, dir string, releases *
 	if err != nil {
 		return nil, fmt.Errorf("merge the rotated keys: %w", err)
 	}
-	expired, err := cfg.mergeKeyFiles(shards)
-	if err != nil {
-		return nil, fmt.Errorf("merge the idempotency keys: %w", err)
-	}
-	missing = slices.Concat(modules, keys, expired)
+	missing = slices.Concat(modules, keys, cfg.lostKeyFiles)
 	if len(missing) > 0 && !cfg.AllowMissing {
 		return nil, fmt.Errorf("the new cluster would lack %s: add a survivor that has them with --from, including its key provider, or pass --allow-missing", strings.Join(missing, " and "))
 	}
@@ -46,7 +41,7 @@ func (cfg *Config) mergeBlobsAndKeys(ctx context.Context, dir string, releases *
 // it could not find.
 func (cfg *Config) mergeBlobs(ctx context.Context, dir string, releases *registry.State) (missing []string, err error) {
 	have := map[blobs.Digest]bool{}
-	for _, data := range append([]string{cfg.Node.Data}, cfg.OtherDirs...) {
+	for _, data := range cfg.dataDirs() {
 		err := clone.Tree(ctx, filepath.Join(data, datadir.BlobsDir), filepath.Join(dir, datadir.BlobsDir), func(from, to string) error {
 			if digest, err := blobs.ParseDigest(filepath.Base(from)); err == nil && !have[digest] && hasDigest(from, digest) {
 				have[digest] = true
@@ -147,7 +142,7 @@ func (cfg *Config) openKeys(data string, trust *registry.Trust) (*keystore.Store
 // findSecret returns a key's secret, or the reason why no data directory supplies it.
 func (cfg *Config) findSecret(id string) (secret []byte, reason string) {
 	reason = "no intact copy"
-	for _, data := range append([]string{cfg.Node.Data}, cfg.OtherDirs...) {
+	for _, data := range cfg.dataDirs() {
 		secret, err := secretfile.Read(filepath.Join(data, keystore.Folder, id+".key"))
 		if err == nil && keystore.KeyID(secret) == id {
 			return secret, ""

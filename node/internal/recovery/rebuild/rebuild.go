@@ -21,6 +21,7 @@ import (
 
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/internal/backup/clone"
+	"github.com/edgereel/edgereel/internal/backup/lineage"
 	"github.com/edgereel/edgereel/internal/cluster/placement"
 	"github.com/edgereel/edgereel/internal/cluster/replica"
 	"github.com/edgereel/edgereel/node/config"
@@ -67,8 +68,8 @@ type Config struct {
 	// AllowMissing lets the rebuild succeed even if a game module or a rotated key
 	// cannot be found.
 	AllowMissing bool
-	// Marks are metadata entries to write to the new store.
-	Marks          map[string][]byte
+	// AllowReplaced lets it succeed with disks that a restore has replaced.
+	AllowReplaced  bool
 	LogKind        storage.LogKind
 	SegmentRecords uint32
 	// Report builds the caller's summary of the recovery. Prepare stores the summary
@@ -77,6 +78,10 @@ type Config struct {
 	Report func(lastSeq map[uint32]uint64, missing []string) any
 	Now    func() time.Time
 	Rand   io.Reader
+
+	// Prepare sets these. epoch is that of the new shards, and lostKeyFiles describes what they lack.
+	epoch        uint32
+	lostKeyFiles []string
 }
 
 // Prepare builds the new cluster's files in a staging directory, checks them, and
@@ -86,7 +91,8 @@ func Prepare(ctx context.Context, cfg Config) (err error) {
 	if err := CheckFinished(cfg.Node.Data); err != nil {
 		return err
 	}
-	if err := cfg.checkLineage(); err != nil {
+	tree, unread := cfg.readLineage(ctx)
+	if err := cfg.checkID(tree); err != nil {
 		return err
 	}
 	dir := filepath.Join(cfg.Node.Data, stagingDir)
@@ -102,7 +108,7 @@ func Prepare(ctx context.Context, cfg Config) (err error) {
 	if err := checkMovable(cfg.Node.Data, kept); err != nil {
 		return err
 	}
-	shards, releases, gaps, err := cfg.buildStore(ctx, dir)
+	shards, releases, gaps, err := cfg.buildStore(ctx, dir, tree)
 	if err != nil {
 		return err
 	}
@@ -116,7 +122,7 @@ func Prepare(ctx context.Context, cfg Config) (err error) {
 	if err := cfg.keepPlacement(dir, releases.Placement(), lastSeq); err != nil {
 		return err
 	}
-	missing, err := cfg.mergeBlobsAndKeys(ctx, dir, releases, shards)
+	missing, err := cfg.mergeBlobsAndKeys(ctx, dir, releases)
 	if err != nil {
 		return err
 	}
@@ -125,10 +131,13 @@ func Prepare(ctx context.Context, cfg Config) (err error) {
 		return err
 	}
 	err = clone.Tree(ctx, filepath.Join(cfg.Node.Data, datadir.PlacementFile), filepath.Join(dir, datadir.PlacementFile), clone.Copy)
+	if err == nil {
+		err = cfg.recordEpoch(tree, dir)
+	}
 	if err != nil {
 		return err
 	}
-	return commit(cfg.Node.Data, plan{Cluster: cfg.Cluster, Kept: kept}, cfg.Report(lastSeq, slices.Concat(missing, unchecked, gaps)))
+	return commit(cfg.Node.Data, plan{Cluster: cfg.Cluster, Kept: kept}, cfg.Report(lastSeq, slices.Concat(missing, unchecked, gaps, unread)))
 }
 
 // keepPlacement caches the placement, from which the new cluster learns of added shards.
@@ -151,7 +160,7 @@ func (cfg *Config) openStore(dir string) (*storage.Store, error) {
 	return storage.Open(storage.Config{Dir: dir, Cluster: cfg.Cluster, Node: cfg.Node.Node, Log: cfg.LogKind})
 }
 
-func (cfg *Config) buildStore(ctx context.Context, dir string) (shards map[uint32]*wallet.Shard, releases *registry.State, gaps []string, err error) {
+func (cfg *Config) buildStore(ctx context.Context, dir string, tree lineage.Tree) (shards map[uint32]*wallet.Shard, releases *registry.State, gaps []string, err error) {
 	store, err := cfg.openStore(dir)
 	if err != nil {
 		return nil, nil, nil, fmt.Errorf("create the new store: %w", err)
@@ -176,7 +185,11 @@ func (cfg *Config) buildStore(ctx context.Context, dir string) (shards map[uint3
 			return nil, nil, nil, fmt.Errorf("%s does not start: %w", s.Name, err)
 		}
 	}
-	return shards, releases, gaps, store.SetMarks(cfg.Marks)
+	later, err := cfg.chooseEpoch(tree, shards)
+	if err != nil {
+		return nil, nil, nil, err
+	}
+	return shards, releases, append(gaps, later...), writeRecovered(store, Recovered{recoveredVersion, cfg.Node.Cluster, cfg.epoch})
 }
 
 func (cfg *Config) copyGroup(ctx context.Context, s Source, store *storage.Store) error {

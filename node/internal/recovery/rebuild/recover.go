@@ -19,29 +19,35 @@ import (
 // was recovered.
 const recoveredMark = "recovered"
 
-// recoveredVersion is the format version of recoveredFrom.
+// recoveredVersion is the format version of Recovered.
 const recoveredVersion = 1
 
-type recoveredFrom struct {
+// Recovered says where a recovered data directory comes from.
+type Recovered struct {
 	Version int    `json:"v"`
 	Cluster string `json:"cluster"`
+	// Epoch is the one in which the shards start. Releases up to v0.8.0 did not store it.
+	Epoch uint32 `json:"epoch"`
 }
 
-// ReadRecovered returns the ID of the cluster from which the store was recovered, or
-// "".
-func ReadRecovered(store *storage.Store) (string, error) {
+// ReadRecovered returns the zero value unless the store was recovered.
+func ReadRecovered(store *storage.Store) (from Recovered, _ error) {
 	stored, ok := store.Mark(recoveredMark)
 	if !ok {
-		return "", nil
+		return from, nil
 	}
-	var from recoveredFrom
 	if err := json.Unmarshal(stored, &from); err != nil {
-		return "", fmt.Errorf("read the recovery record: %w", err)
+		return from, fmt.Errorf("read the recovery record: %w", err)
 	}
 	if from.Version != recoveredVersion {
-		return "", fmt.Errorf("read the recovery record: version %d needs a newer build", from.Version)
+		return from, fmt.Errorf("read the recovery record: version %d needs a newer build", from.Version)
 	}
-	return from.Cluster, nil
+	return from, nil
+}
+
+func writeRecovered(store *storage.Store, from Recovered) error {
+	mark, _ := json.Marshal(from) // these types always encode
+	return store.SetMarks(map[string][]byte{recoveredMark: mark})
 }
 
 // RecoverOptions holds the optional settings of a recovery.
@@ -49,7 +55,8 @@ type RecoverOptions struct {
 	// From lists the data directories of other surviving nodes, which must be stopped.
 	From []string
 	// AllowMissing lets the recovery succeed even if a game module or a rotated key
-	// cannot be found. It is treated as true if From is empty.
+	// cannot be found, which it always does if From is empty. It also accepts disks that a
+	// restore has replaced.
 	AllowMissing bool
 	// SegmentRecords is the journal's segment size, or 0 for the default.
 	SegmentRecords uint32
@@ -96,10 +103,6 @@ func prepare(ctx context.Context, cfg config.Config, cluster string, opts Recove
 	if err != nil {
 		return err
 	}
-	mark, err := json.Marshal(recoveredFrom{recoveredVersion, cfg.Cluster})
-	if err != nil {
-		return err
-	}
 	archived, err := archive.Open(&cfg, time.Now)
 	if err != nil {
 		return err
@@ -123,8 +126,8 @@ func prepare(ctx context.Context, cfg config.Config, cluster string, opts Recove
 			Node: cfg, Cluster: cluster, Sources: sources, Placement: recorded, OtherDirs: opts.From,
 			// Earlier Edgereel versions recovered from a single node even if modules
 			// or keys were missing, and that must keep working.
-			AllowMissing: opts.AllowMissing || len(opts.From) == 0,
-			Marks:        map[string][]byte{recoveredMark: mark}, LogKind: kind, SegmentRecords: opts.SegmentRecords, Now: time.Now, Rand: rand.Reader,
+			AllowMissing: opts.AllowMissing || len(opts.From) == 0, AllowReplaced: opts.AllowMissing,
+			LogKind: kind, SegmentRecords: opts.SegmentRecords, Now: time.Now, Rand: rand.Reader,
 			Report: func(lastSeq map[uint32]uint64, missing []string) any {
 				for i, g := range taken {
 					if g.Shard != 0 {

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"syscall"
 
+	"github.com/edgereel/edgereel/internal/backup/lineage"
 	"github.com/edgereel/edgereel/internal/cluster/keystore"
 	"github.com/edgereel/edgereel/internal/cluster/placement"
 	"github.com/edgereel/edgereel/internal/util/durable"
@@ -24,7 +25,7 @@ const (
 
 // replaced lists the entries of a data directory that a rebuild replaces. It omits
 // node.db, which commit handles separately.
-var replaced = []string{storage.LogDir, "snapshots", "journal", datadir.BlobsDir, keystore.Folder, datadir.PlacementFile, placement.CacheFile, "upgrade.held", "anew"}
+var replaced = []string{storage.LogDir, "snapshots", "journal", datadir.BlobsDir, keystore.Folder, datadir.PlacementFile, placement.CacheFile, lineage.File, "upgrade.held", "anew"}
 
 // ErrInterrupted means that a data directory may mix files of the old and the new cluster.
 var ErrInterrupted = errors.New("a recovery was interrupted")

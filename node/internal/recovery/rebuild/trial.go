@@ -74,7 +74,7 @@ func (t *trial) replay(ctx context.Context, s Source) (*replica.Replica, error) 
 		Journal: storage.JournalConfig{SegmentRecords: t.cfg.SegmentRecords, Archive: s.Archive, ArchiveStore: s.ArchiveStore},
 		Group: func(*replica.Replica) consensus.Config {
 			return consensus.Config{
-				Cluster: t.cfg.Cluster, RecoveredFrom: t.cfg.Node.Cluster, Node: t.cfg.Node.Node, Timers: timers(trialElection),
+				Cluster: t.cfg.Cluster, RecoveredFrom: t.cfg.Node.Cluster, RecoveredEpoch: t.cfg.epoch, Node: t.cfg.Node.Node, Timers: timers(trialElection),
 				Transport: t.transport(), Peers: t, Now: t.cfg.Now, Rand: t.cfg.Rand, Logger: t.manager.Log,
 				// A new leader calls Bootstrap once it has applied all earlier entries.
 				Bootstrap: func(*wallet.Shard) []wallet.Op {
@@ -123,7 +123,10 @@ func (t *trial) startShard(ctx context.Context, s Source) (state *wallet.Shard, 
 	if err := truncateJournal(r.Journal, state.Head().Seq); err != nil {
 		return nil, err
 	}
-	return state, t.salvage(ctx, r.Journal, s)
+	if err := t.salvage(ctx, r.Journal, s); err != nil {
+		return nil, err
+	}
+	return state, t.cfg.mergeKeyFiles(ctx, s.Group, state, r.Journal)
 }
 
 // truncateJournal drops the journal records after lastSeq, because the new cluster
