@@ -13,6 +13,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/internal/backup"
+	"github.com/edgereel/edgereel/internal/backup/lineage"
 	"github.com/edgereel/edgereel/internal/backup/restore"
 	"github.com/edgereel/edgereel/internal/backup/target"
 	"github.com/edgereel/edgereel/internal/cluster/provision"
@@ -118,7 +119,7 @@ func (b *backupDir) restore(ctx context.Context, p provision.Plan, dir string) (
 	defer func() { err = errors.Join(err, store.Close()) }()
 	cfg := restore.Config{
 		ReaderConfig: backup.ReaderConfig{Store: store, Cluster: clusterName, Identities: []age.Identity{b.key}},
-		Target:       config.Target{URL: b.path}, AllowMissing: true,
+		Target:       config.Target{URL: b.path}, AllowMissing: true, Role: lineage.Takeover, Wait: new(time.Duration),
 	}
 	restoring.Prepare(&cfg)
 	job, err := restore.Open(ctx, cfg)

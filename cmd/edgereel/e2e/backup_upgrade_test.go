@@ -77,7 +77,7 @@ func TestLong_UpgradeContinuesTheBackup(t *testing.T) {
 		}
 	}
 	h.ok(h.runAny("backup", "verify", "--target", target, "--identity", key))
-	h.ok(h.runAny(append(append([]string{"backup"}, restore...), "--target", target, "--identity", key)...))
+	h.ok(h.runAny(append(append([]string{"backup"}, restore...), "--as", "takeover", "--wait=0s", "--target", target, "--identity", key)...))
 	h.dir = filepath.Join(h.home, "next")
 	for _, node := range founders {
 		h.start(node)

@@ -175,7 +175,7 @@ func (s *feedSinks) restore(target, key string) {
 	}
 	s.must(os.RemoveAll(s.dir))
 	s.must(os.WriteFile(filepath.Join(s.home, "plan.yaml"), []byte(plan), 0o600))
-	s.ok(s.runAny("backup", "restore", "--target", target, "--identity", key, "--plan", "plan.yaml", "--out", s.dir, "--yes"))
+	s.ok(s.runAny("backup", "restore", "--as", "takeover", "--wait=0s", "--target", target, "--identity", key, "--plan", "plan.yaml", "--out", s.dir, "--yes"))
 	for _, node := range founders {
 		s.start(node)
 	}

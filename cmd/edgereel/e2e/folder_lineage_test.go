@@ -21,8 +21,8 @@ type lineageRow struct {
 	ReplacedBy string `json:"replaced_by"`
 }
 
-// writeLineage restores a dev cluster as a copy and as an undeclared cluster, which the dev
-// cluster then replaces. It waits until the voters have stored the three records.
+// writeLineage restores a dev cluster as a copy and as a mistaken takeover, which the dev
+// cluster then replaces. It waits until the voters have stored the records.
 func writeLineage(h *hosts) []lineageRow {
 	h.ok(h.run("backup", "now"))
 	planHosts(h.t, h.bin, "staging").restoreFrom(h.dir, "--as", "copy")
@@ -33,7 +33,7 @@ func writeLineage(h *hosts) []lineageRow {
 	for _, node := range h.others("") {
 		poll.Until(h.t, node+" has not stored the lineage", time.Minute, func() bool {
 			tree, err := lineage.Load(h.path(node, "data"))
-			return err == nil && tree.Len() >= 3 && tree.ReplacedBy("mistake") != ""
+			return err == nil && tree.CopyOf("staging") != "" && tree.ReplacedBy("mistake") != ""
 		})
 	}
 	return h.listLineage(h.dir)
@@ -49,7 +49,7 @@ func (h *hosts) listLineage(dir string) []lineageRow {
 // expectLineage waits until the backup target of the cluster in dir lists what writeLineage recorded.
 func (h *hosts) expectLineage(dir string, want []lineageRow) {
 	h.t.Helper()
-	for _, role := range []string{"takeover", "copy", "undeclared"} {
+	for _, role := range []string{"takeover", "copy"} {
 		if !slices.ContainsFunc(want, func(r lineageRow) bool { return r.Role == role }) {
 			h.t.Fatalf("the recorded lineage %+v lacks the role %s", want, role)
 		}

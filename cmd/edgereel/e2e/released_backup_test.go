@@ -17,13 +17,15 @@ func TestReleased_Backup(t *testing.T) {
 	tier.CI(t)
 	released.Together(t, released.V030, func(t *testing.T, r released.Release) {
 		dir, k := unpackWithBackup(t, r)
+		if !r.Before(released.V040) { // before the restore, which replaces these clusters
+			planHosts(t, program(t), "reader").expectLineage(dir, k.Lineage)
+		}
 		h := restoreDevBackup(t, dir)
 		h.expectReads(k.Reads)
 		h.expectEvents(k.Events)
 		if !r.Before(released.V040) {
 			h.expectHeld(k.owedWin(t))
 			h.expectProofs(dir, "restored")
-			h.expectLineage(dir, k.Lineage)
 		}
 		h.ok(h.run("operator", "set", "demo", "--jurisdiction", "TEST", "--reason", "test players"))
 		h.ok(h.run("play", "--game", releasedGame, "--rounds", "9", "--players", "3", "--history", "history.jsonl"))
@@ -113,9 +115,13 @@ func (h *hosts) onBackup(dir, command string, args ...string) {
 	h.ok(h.runAny(append([]string{"backup", command, "--target", devBackup(dir), "--identity", devBackupKey(dir)}, args...)...))
 }
 
-// restoreFrom creates the planned cluster from the backup of the cluster in dir.
+// restoreFrom creates the planned cluster from the backup of the cluster in dir. Without flags, it
+// is a takeover.
 func (h *hosts) restoreFrom(dir string, flags ...string) {
 	h.t.Helper()
+	if len(flags) == 0 {
+		flags = []string{"--as", "takeover", "--wait=0s"}
+	}
 	h.onBackup(dir, "restore", append(flags, "--plan", "plan.yaml", "--out", h.dir, "--yes")...)
 }
 

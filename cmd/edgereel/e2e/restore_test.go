@@ -56,7 +56,7 @@ func TestLong_RestoreOlderClusterWithArchive(t *testing.T) {
 		plan += fmt.Sprintf("  - {node: %s, region: %s, address: %q}\n", node, regionOf(node), h.address(node))
 	}
 	h.must(os.WriteFile(filepath.Join(h.home, "plan.yaml"), []byte(plan), 0o600))
-	h.ok(h.runAny("backup", "restore", "--target", target, "--identity", "key.txt", "--plan", "plan.yaml", "--out", h.dir, "--yes"))
+	h.ok(h.runAny("backup", "restore", "--as", "takeover", "--wait=0s", "--target", target, "--identity", "key.txt", "--plan", "plan.yaml", "--out", h.dir, "--yes"))
 	h.must(os.RemoveAll(h.path("us-2", "data"))) // a voter that was copied without its data catches up
 	for _, node := range nodes {
 		h.start(node)

@@ -273,7 +273,7 @@ func (s *sixVoters) restore(target, id string, flags ...string) result {
 		plan += fmt.Sprintf("  - {node: %s, region: %s, address: %q}\n", node, regionOf(node), s.address(node))
 	}
 	s.must(os.WriteFile(filepath.Join(s.home, "plan.yaml"), []byte(plan), 0o600))
-	r := s.runAny(append([]string{"backup", "restore", "--target", target, "--identity", s.key, "--plan", "plan.yaml", "--out", s.dir, "--yes"}, flags...)...)
+	r := s.runAny(append([]string{"backup", "restore", "--as", "takeover", "--wait=0s", "--target", target, "--identity", s.key, "--plan", "plan.yaml", "--out", s.dir, "--yes"}, flags...)...)
 	if r.code == 0 {
 		for _, node := range founders {
 			s.start(node)

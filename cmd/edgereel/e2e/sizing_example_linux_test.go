@@ -345,7 +345,7 @@ func (x *exampleShard) restoreAndCheck() {
 		plan += fmt.Sprintf("  - {node: %s, region: %s, address: %q}\n", node, regionOf(node), h.address(node))
 	}
 	write(x.t, filepath.Join(h.home, "plan.yaml"), []byte(plan))
-	x.measure("restore", slices.Concat([]string{"backup", "restore", "--plan", filepath.Join(h.home, "plan.yaml"), "--out", h.dir, "--yes"}, from)...)
+	x.measure("restore", slices.Concat([]string{"backup", "restore", "--as", "takeover", "--wait=0s", "--plan", filepath.Join(h.home, "plan.yaml"), "--out", h.dir, "--yes"}, from)...)
 	x.hosts = h
 	x.measureStart("after the restore")
 	x.measure("drill", slices.Concat([]string{"backup", "drill"}, from)...)

@@ -18,8 +18,7 @@ const recordTimeout = 15 * time.Second
 // change which cluster serves, or what another cluster's record means.
 func (j *Job) checkID(cluster string) error {
 	tree := j.relatives.tree
-	inTakeover := tree.Of(cluster).Role == lineage.Takeover && j.cfg.Role != lineage.Takeover ||
-		tree.ReplacedBy(cluster) != "" && j.cfg.Role == lineage.Undeclared
+	inTakeover := tree.Of(cluster).Role == lineage.Takeover && j.cfg.Role != lineage.Takeover
 	staysCopy := tree.Of(cluster).Role == lineage.Copy && j.cfg.Role == lineage.Copy
 	if inTakeover || tree.IsSource(cluster) && !staysCopy || slices.Contains(j.clusters, cluster) || slices.Contains(j.relatives.earlier, cluster) {
 		return usedID(cluster)
@@ -69,7 +68,7 @@ func (r *run) recordLineage(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	tree := rel.tree.With(record)
+	tree := rel.tree.With(record).WithEpoch(r.result.Epoch)
 	for _, n := range r.plan.Nodes {
 		cfg, err := r.folder.Load(n.Node)
 		if err == nil && cfg.HasRole(config.RoleVoter) {

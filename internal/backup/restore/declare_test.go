@@ -18,10 +18,10 @@ func TestCheckID_ReuseChangesNoOtherCluster(t *testing.T) {
 		allowed bool
 	}{
 		"production would become a copy":  {lineage.Undeclared, lineage.Copy, child, false},
-		"a copy would become production":  {lineage.Copy, lineage.Undeclared, child, false},
+		"a copy would become production":  {lineage.Copy, lineage.Takeover, child, false},
 		"new blocks would count as known": {lineage.Undeclared, lineage.Takeover, sibling(lineage.Positions{1: 900}), false},
 		"a copy stays a copy":             {lineage.Copy, lineage.Copy, child, true},
-		"it never had a backup":           {lineage.Undeclared, lineage.Undeclared, sibling(lineage.Positions{}), true},
+		"it never had a backup":           {lineage.Undeclared, lineage.Takeover, sibling(lineage.Positions{}), true},
 	} {
 		j := &Job{cfg: Config{Role: c.as}}
 		j.relatives.tree = lineage.Tree{}.With(

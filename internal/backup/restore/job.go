@@ -71,7 +71,7 @@ type Config struct {
 	Segments uint64
 	// OnlyHistory skips other clusters, for a job that will not be run.
 	OnlyHistory bool
-	// Role says what the new cluster is for.
+	// Role says what the new cluster is for. Run needs a takeover or a copy.
 	Role lineage.Role
 	// KeepCredentials lets the brands use a takeover with their tokens and the old CA certificate.
 	KeepCredentials bool
@@ -79,7 +79,7 @@ type Config struct {
 	Wait *time.Duration
 	// Notify, if set, receives a sentence when a takeover waits or starts again.
 	Notify func(text string)
-	// Rehearsal leaves no record in the lineage. The result must not serve players.
+	// Rehearsal leaves no record in the lineage. The result must be a copy.
 	Rehearsal bool
 	// NewRegistry returns an empty registry.
 	NewRegistry func() Registry

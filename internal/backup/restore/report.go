@@ -92,7 +92,7 @@ func (j *Job) Outline() Outline {
 type Result struct {
 	Epoch  uint32        `json:"epoch"` // the new epoch of every restored shard
 	Shards []ShardResult `json:"shards"`
-	Role   string        `json:"role,omitempty"` // takeover, copy or undeclared
+	Role   string        `json:"role,omitempty"` // takeover or copy
 	// Replaced lists the clusters that a takeover stops.
 	Replaced []string `json:"replaced,omitempty"`
 	// RecordError says why the target has no record of a restore that is not a takeover.

@@ -55,13 +55,16 @@ type run struct {
 // Run writes the new cluster's files to dir, in the layout of package provision. plan comes from
 // Fit. After a failure, dir holds at most the downloads, which the next restore into it uses.
 func (j *Job) Run(ctx context.Context, plan provision.Plan, dir string) (_ *Result, err error) {
+	if j.cfg.Role != lineage.Takeover && j.cfg.Role != lineage.Copy {
+		return nil, errors.New("nothing was restored, because a restore must be a takeover or a copy")
+	}
 	staging, err := openStaging(dir)
 	if err != nil {
 		return nil, err
 	}
 	defer func() { err = staging.close(err) }()
 	build := j.build
-	if j.cfg.Role == lineage.Takeover && !j.cfg.Rehearsal {
+	if j.cfg.Role == lineage.Takeover {
 		build = j.takeOver
 	}
 	result, err := build(ctx, plan, staging)

@@ -44,7 +44,7 @@ func (s *BackupSize) restore(ctx context.Context, dir string, source *trio.Popul
 		return err
 	}
 	began := time.Now()
-	s.RestorePeakBytes, err = runSelf(ctx, dir, "backup", "restore", "--target", targetDir, "--identity", identityFile, "--plan", "plan.yaml", "--out", "restored", "--yes")
+	s.RestorePeakBytes, err = runSelf(ctx, dir, "backup", "restore", "--target", targetDir, "--identity", identityFile, "--plan", "plan.yaml", "--out", "restored", "--as", "copy", "--yes")
 	if err != nil {
 		return err
 	}

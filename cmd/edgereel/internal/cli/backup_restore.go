@@ -65,8 +65,7 @@ them, edit the plan that --dry-run prints, and pass it as --plan.
 
 To replace production, stop what is left of the old cluster and pass --as takeover. Its
 hosts then refuse writes if they return. For a test, pass --as copy. On a terminal, the
-command asks for an omitted --as unless you pass --yes. Otherwise the old cluster only
-raises an alert, and the new one's player blocks count as real.
+command asks for an omitted --as unless you pass --yes. Only a dry run needs neither.
 
 Player blocks, the player directory, releases and keys come from the end of the backup,
 even with --time. Later payments, rounds and grants are listed in DIR/undone-*.csv; see
@@ -106,6 +105,9 @@ func (b *backupRestore) Run(ctx context.Context, std *streams) error {
 		if err := b.askRole(std); err != nil {
 			return err
 		}
+	}
+	if b.As == nil && !b.DryRun {
+		return usage("nothing was restored: pass --as takeover to replace production, or --as copy for a test")
 	}
 	if b.KeepCredentials && !b.isTakeover() {
 		return usage("--keep-credentials needs --as takeover, because no other cluster may accept production's tokens")
@@ -205,7 +207,7 @@ func (b *backupRestore) askRole(std *streams) error {
 	line, _ := bufio.NewReader(std.in).ReadString('\n')
 	role := lineage.Role(strings.ToLower(strings.TrimSpace(line)))
 	if role != lineage.Takeover && role != lineage.Copy {
-		return fmt.Errorf("%w: type takeover or copy, or pass it as --as", errNotConfirmed)
+		return usage("nothing was restored: type takeover or copy, or pass it as --as")
 	}
 	b.As = &role
 	return nil
@@ -288,7 +290,7 @@ func (b *backupRestore) printRole(out io.Writer, o restore.Outline, replaces []s
 	}
 	switch {
 	case b.As == nil:
-		fmt.Fprintf(out, "Without --as takeover, cluster %s can still pay out money. For a test, pass --as copy.\n", cmp.Or(o.ReplacedBy, o.Cluster))
+		fmt.Fprintf(out, "The restore needs --as takeover, which stops the writes of cluster %s, or --as copy for a test.\n", cmp.Or(o.ReplacedBy, o.Cluster))
 	case *b.As == lineage.Copy:
 		fmt.Fprintln(out, "This is a test copy. It holds production's keys and personal data, so protect it like production.")
 		return
@@ -383,7 +385,7 @@ func (b *backupRestore) printResult(out io.Writer, r *restoreReport, plan provis
 }
 
 func (b *backupRestore) printNextSteps(table io.Writer, r *restoreReport, plan provision.Plan, frozen int) {
-	isCopy := b.As != nil && *b.As == lineage.Copy
+	isCopy := !b.isTakeover()
 	if isCopy {
 		fmt.Fprintln(table, "\nTo use the test copy:\n  - Issue tokens for your tests: edgereel cluster issue-token --help")
 	} else {

@@ -11,10 +11,10 @@ import (
 
 func TestBackupRestore_NextStepsFitTheRole(t *testing.T) {
 	report := &restoreReport{Restored: &restore.Result{UndoneCash: 1, HeldOperators: []string{"acme-se"}}}
-	for _, role := range []*lineage.Role{nil, new(lineage.Takeover), new(lineage.Copy)} {
+	for _, role := range []*lineage.Role{new(lineage.Takeover), new(lineage.Copy)} {
 		var out strings.Builder
 		(&backupRestore{As: role}).printNextSteps(&out, report, provision.Plan{}, 0)
-		isCopy := role != nil && *role == lineage.Copy
+		isCopy := *role == lineage.Copy
 		for text, want := range map[string]bool{"acme-se": true, "players return": !isCopy, "payments": !isCopy, "--resume-outbox": !isCopy, "never calls": isCopy} {
 			if strings.Contains(out.String(), text) != want {
 				t.Errorf("%q is shown: %t, want %t\n%s", text, !want, want, &out)

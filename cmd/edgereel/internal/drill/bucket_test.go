@@ -55,6 +55,9 @@ func (b bucket) command(name string, flags ...string) []string {
 
 func (b bucket) restoreInto(t *testing.T, dir string, flags ...string) []string {
 	t.Helper()
+	if !slices.Contains(flags, "--as") {
+		flags = append(flags, "--as", "copy")
+	}
 	return b.command("restore", append(flags, "--plan", writePlan(t, "prod-2", ""), "--out", dir, "--yes")...)
 }
 
@@ -192,7 +195,7 @@ func testCold(t *testing.T, b bucket) {
 	}
 	dir, next := t.TempDir(), b.original
 	next.target = t.TempDir()
-	command := b.command("restore", "--plan", next.plan(t, "prod-2"), "--out", dir, "--yes")
+	command := b.command("restore", withRole("--plan", next.plan(t, "prod-2"), "--out", dir, "--yes")...)
 	if _, messages := run(t, cli.ExitFailed, command...); !strings.Contains(messages, "with --segments") {
 		t.Errorf("a complete restore:\n%s", messages)
 	}

@@ -35,9 +35,8 @@ func TestLineage_OldClusterKeepsRunning(t *testing.T) {
 
 		// b has its own key.
 		other := newTarget(t)
-		other.target, dir = l.target, t.TempDir()
-		run(t, 0, l.command("restore", "--plan", other.plan(t, "b"), "--out", dir, "--yes")...)
-		b := startCluster(t, dir)
+		other.target = l.target
+		b := startCluster(t, l.restoreUndeclared(t, "b", other.plan(t, "b")))
 		b.block(anna)
 		b.unblock(carla)
 		b.block(boris)
@@ -132,7 +131,7 @@ func TestLineage_LimitsFollowThePlayer(t *testing.T) {
 		euros := a.open(anna, "eu")
 		dollars := must(a.OpenWallet(t.Context(), &edgereelv1.OpenWalletRequest{Player: anna, Currency: "USD", HomeRegion: "us"}))(t).GetWallet().GetWallet()
 		a.run("backup", "now")
-		b := startCluster(t, l.restore(t, "b").dir)
+		b := startCluster(t, l.restoreUndeclared(t, "b", l.plan(t, "b")))
 		registeredTwice := a.open(boris, "eu")
 		a.run("backup", "now")
 		a.stop()
@@ -142,6 +141,7 @@ func TestLineage_LimitsFollowThePlayer(t *testing.T) {
 		b.run("backup", "now")
 		b.stop()
 
+		l.refuses(t, cli.ExitUsage, "a, b", "c")
 		r := l.restore(t, "c", "--cluster-id", "a")
 		if len(r.Backup.Unread) != 1 || !strings.Contains(r.Backup.Unread[0], "cluster b has limits in wallets that this backup lacks (1)") {
 			t.Errorf("the restore must report the limit that it cannot keep: %q", r.Backup.Unread)

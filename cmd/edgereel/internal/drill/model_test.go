@@ -55,7 +55,6 @@ type model struct {
 var modelSteps = map[string]func(*model){
 	"play": (*model).play, "move": (*model).moveShards, "return": (*model).bringBack, "damage": (*model).damageCopies, "expire": (*model).expire,
 	"empty": (*model).startEmpty, "rollback": (*model).startRolledBack,
-	"restore":  func(m *model) { m.restoreAs("") },
 	"takeover": func(m *model) { m.restoreAs("takeover") },
 	"copy":     func(m *model) { m.restoreAs("copy") },
 	"overlap":  (*model).returnDuringTakeover,
@@ -92,9 +91,9 @@ func runModel(t *testing.T, seed uint64) {
 	m.running.deposit(m.wallets[boris], "funds", first.balanceMinor)
 	m.mark()
 
-	steps := append(slices.Sorted(maps.Keys(modelSteps)), "return", "play")
+	steps := append(slices.Sorted(maps.Keys(modelSteps)), "return", "play", "takeover")
 	m.random.Shuffle(len(steps), func(a, b int) { steps[a], steps[b] = steps[b], steps[a] })
-	for _, step := range append(steps, "return", "restore") {
+	for _, step := range append(steps, "return", "takeover") {
 		t.Logf("%s: %s", m.current.id, step)
 		m.protect()
 		if modelSteps[step](m); t.Failed() {
@@ -241,12 +240,9 @@ func (m *model) restoreAs(role string) {
 	m.stop()
 	from := m.pick()
 	next := &modelCluster{id: fmt.Sprint("c", len(m.clusters)), circle: from.circle, balanceMinor: from.balanceMinor}
-	flags := []string{"--cluster-id", from.id}
+	flags := []string{"--cluster-id", from.id, "--as", role}
 	if m.random.IntN(3) == 0 {
 		flags, next.balanceMinor = append(flags, "--time", restore.TimeText(from.markMS)), from.markMinor
-	}
-	if role != "" {
-		flags = append(flags, "--as", role)
 	}
 	if role == "copy" {
 		next.circle = &circle{maps.Clone(from.circle.protected)}
@@ -296,7 +292,7 @@ func (m *model) damageCopies() {
 	m.stop()
 	t, from := m.t, m.pick()
 	blocks := func(l lost) (added int, complete bool) {
-		r := l.restore(t, "trial", "--cluster-id", from.id)
+		r := l.restore(t, "trial", "--cluster-id", from.id, "--as", "copy")
 		for _, s := range r.Restored.Shards {
 			added += s.AddedBlocks
 		}

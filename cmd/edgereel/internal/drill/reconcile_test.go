@@ -209,9 +209,7 @@ func testRebook(t *testing.T, d undoneDay) {
 	c.run("ledger", "verify")
 
 	live := playWholeRound(t, c.sitDown(carla, c.funded(carla))).GetRound()
-	c.verifyRound(cli.ExitUnproved, d.settled)
-	c.wantFailure(cli.ExitUsage, "--yes", "round", "reveal", "--reason=wiped")
-	c.run("round", "reveal", "--reason=wiped", "--yes")
+	c.awaitSeed(d.settled, true)
 	c.verifyRound(0, d.settled)
 	c.checkProofsAfterRestore(d)
 	if c.seedOf(live) != "" {
@@ -287,6 +285,7 @@ func (c *cluster) awaitSeed(round string, revealed bool) {
 func testSeedsOfACopy(t *testing.T, d undoneDay) {
 	dir := d.restore(t, "staging", "--as", "copy").dir
 	c := startCluster(t, dir)
+	c.wantFailure(cli.ExitUsage, "--yes", "round", "reveal", "--reason=curious")
 	c.wantFailure(cli.ExitFailed, "test copy", "round", "reveal", "--reason=curious", "--yes")
 	c.run("round", "reveal", "--reason=promoted", "--yes", "--promoted-copy")
 	c.verifyRound(cli.ExitUnproved, d.settled) // the lineage still says that it is a copy

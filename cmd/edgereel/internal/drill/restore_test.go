@@ -16,6 +16,7 @@ import (
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/cli"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/drill"
 	"github.com/edgereel/edgereel/internal/backup"
+	"github.com/edgereel/edgereel/internal/backup/lineage"
 	"github.com/edgereel/edgereel/internal/backup/restore"
 	"github.com/edgereel/edgereel/internal/testkit/s3test"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
@@ -29,10 +30,31 @@ type restored struct {
 	dir string
 }
 
+// withRole makes a restore a takeover that does not wait, unless the flags choose a role.
+func withRole(flags ...string) []string {
+	if slices.Contains(flags, "--as") {
+		return flags
+	}
+	return append([]string{"--as", "takeover", "--wait=0s"}, flags...)
+}
+
+// restoreUndeclared returns a cluster with the record that v0.8.0 wrote for a restore without --as.
+func (l lost) restoreUndeclared(t *testing.T, id, plan string) (dir string) {
+	t.Helper()
+	dir = t.TempDir()
+	run(t, 0, l.copy(t).command("restore", withRole("--plan", plan, "--out", dir, "--yes")...)...)
+	for _, data := range must(filepath.Glob(filepath.Join(dir, "nodes", "*", "data")))(t) {
+		record := must(lineage.Load(data))(t).Of(id)
+		record.Role, record.Replaces = lineage.Undeclared, nil
+		check(t, lineage.Tree{}.With(record).Save(data))
+	}
+	return dir
+}
+
 func (l lost) restore(t *testing.T, id string, flags ...string) restored {
 	t.Helper()
 	dir := filepath.Join(t.TempDir(), id)
-	r := runJSON[restored](t, 0, l.command("restore", append(flags, "--plan", l.plan(t, id), "--out", dir, "--yes")...)...)
+	r := runJSON[restored](t, 0, l.command("restore", append(withRole(flags...), "--plan", l.plan(t, id), "--out", dir, "--yes")...)...)
 	r.dir = dir
 	return r
 }
@@ -41,7 +63,7 @@ func (l lost) restore(t *testing.T, id string, flags ...string) restored {
 func (l lost) refuses(t *testing.T, code int, reason, id string, flags ...string) {
 	t.Helper()
 	dir := t.TempDir()
-	if _, stderr := run(t, code, l.command("restore", append(flags, "--plan", l.plan(t, id), "--out", dir)...)...); !strings.Contains(stderr, reason) {
+	if _, stderr := run(t, code, l.command("restore", append(withRole(flags...), "--plan", l.plan(t, id), "--out", dir)...)...); !strings.Contains(stderr, reason) {
 		t.Errorf("%q: want %q in\n%s", flags, reason, stderr)
 	}
 	wantEmpty(t, dir)
@@ -65,14 +87,18 @@ func testRefusals(t *testing.T, l lost) {
 	if wantEmpty(t, dir); !strings.Contains(out, l.beforeWrong()+" (UTC)") {
 		t.Errorf("the dry run does not show the time:\n%s", out)
 	}
-	if _, stderr := run(t, cli.ExitFailed, l.command("restore", "--plan", l.plan(t, "prod-2"), "--out", l.target, "--yes")...); !strings.Contains(stderr, "is not empty") {
+	_, stderr := run(t, cli.ExitUsage, l.command("restore", "--plan", l.plan(t, "prod-2"), "--out", dir, "--yes")...)
+	if wantEmpty(t, dir); !strings.Contains(stderr, "--as takeover") {
+		t.Errorf("a restore without a role says: %s", stderr)
+	}
+	if _, stderr := run(t, cli.ExitFailed, l.command("restore", "--as", "copy", "--plan", l.plan(t, "prod-2"), "--out", l.target, "--yes")...); !strings.Contains(stderr, "is not empty") {
 		t.Error(stderr)
 	}
 }
 
 func testPointInTime(t *testing.T, l lost) {
 	wrong := l.wrong.GetPosition()
-	if stop := l.restore(t, "prod-2", "--time", restore.TimeText(l.wrongMS)).Restored.Shards[0]; stop.ShardSeq < wrong.GetShardSeq() {
+	if stop := l.copy(t).restore(t, "prod-2", "--time", restore.TimeText(l.wrongMS)).Restored.Shards[0]; stop.ShardSeq < wrong.GetShardSeq() {
 		t.Errorf("a restore to the time of %v stops at %+v", wrong, stop)
 	}
 	r := l.restore(t, "prod-2", "--time", l.beforeWrong())
@@ -138,7 +164,7 @@ func testPointInTime(t *testing.T, l lost) {
 // boris and unblocked dario.
 func testSecondRestore(t *testing.T, l lost) {
 	t.Helper()
-	l.refuses(t, cli.ExitUsage, "prod, prod-2", "prod-3")
+	l.refuses(t, cli.ExitFailed, "Restore of cluster prod-2 as", "prod-3")
 	c := startCluster(t, l.copy(t).restore(t, "prod-3", "--cluster-id", "prod").dir)
 	c.wantExcluded(boris, l.wallets[boris])
 	c.wantExcluded(dario, l.wallets[dario])
@@ -229,7 +255,7 @@ func TestRestore_FromS3(t *testing.T) {
 	if out, _ := run(t, 0, l.command("drill", access...)...); !strings.Contains(out, "Not checked: rounds.") {
 		t.Errorf("nobody has played, so no round can have been checked:\n%s", out)
 	}
-	t.Log(run(t, 0, l.command("restore", append(access, "--plan", writePlan(t, "prod-2", ""), "--out", dir, "--yes")...)...))
+	t.Log(run(t, 0, l.command("restore", append(withRole(access...), "--plan", writePlan(t, "prod-2", ""), "--out", dir, "--yes")...)...))
 	c = startCluster(t, dir)
 	if got := c.show(c.open(anna, "us")).GetWallet(); got.GetWallet() != wallet || got.GetBalanceMinor() != segmentRecords {
 		t.Errorf("restored %v", got)
