@@ -95,6 +95,9 @@ func (list BlockRecords) place(o *Block, nowMS int64, version uint8) (BlockRecor
 	case b.SelfExclusion && b.Blocked != BlockedPlay|BlockedDeposit:
 		return nil, refuse(CodeInvalid, "a self-exclusion refuses deposits and allows withdrawals: freeze money with a separate block")
 	}
+	if version >= versionReplay && c.ID == "" && slices.ContainsFunc(list, b.sameTerms) {
+		return list, nil // the ID is the key, so this repeats a request whose key a restore has lost
+	}
 	if i := slices.IndexFunc(list, func(old BlockRecord) bool { return old.ID == c.ID }); i >= 0 {
 		switch old := list[i]; {
 		case !old.Active(nowMS) && !old.SelfExclusion, old.SelfExclusion && b.SelfExclusion && b.endMS() > old.endMS():

@@ -140,7 +140,7 @@ func (s *Shard) keepCash(key cashKey, rec *cashRecord) {
 			rec.saved.seq = s.seq + 1
 		}
 		s.cashKeys.add(key.packed, s.packCash(rec))
-		s.undone.drop(key.packed)
+		s.dropUndone(key.packed)
 		return
 	}
 	kept := *rec

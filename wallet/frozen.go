@@ -42,6 +42,8 @@ type Frozen struct {
 	// keyFiles and keyOrigins are set since ledger version 11.
 	keyFiles   []KeyFile
 	keyOrigins []keyOrigin
+	// claimCopies is empty before ledger version 12.
+	claimCopies tree
 
 	released bool
 }
@@ -69,7 +71,7 @@ func (s *Shard) image() *Frozen {
 		f.start, f.whole = s.oldSnapshot(), true
 		return f
 	}
-	f.start, f.undone, f.unlinked = s.snapshotStart(), s.undone, s.unlinked
+	f.start, f.undone, f.unlinked, f.claimCopies = s.snapshotStart(), s.undone, s.unlinked, s.claimCopies
 	f.names, f.wallets, f.persons, f.cashKeys = s.names.list, s.wallets, s.persons, s.cashKeys.frozen()
 	if s.version >= versionKeyRecords {
 		f.keyFiles, f.keyOrigins = s.keyFiles, s.keyOrigins

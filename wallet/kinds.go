@@ -27,6 +27,7 @@ import (
 //   - Version 11 lets no timestamp from another shard or a restored cluster end a limit early.
 //     OffloadKeys moves keys of any age to files, with their records.
 //   - Version 12 lets an unblock without an ID lift only a single block, and never a money freeze.
+//     It reserves undone debits, and recognises the calls that an operator repeats after a restore.
 const Version uint8 = 12
 
 // versionReleases is the first ledger version with the Release operation and with

@@ -20,6 +20,8 @@ const (
 	mutantPlayAfterCancel     = false
 	mutantStaleKeyCheck       = false
 	mutantForgottenReversal   = false
+	mutantUnreservedPayout    = false
+	mutantForgottenUnblock    = false
 )
 
 // mutantNow and mutantRoll are placeholders for the clock and the randomness that some

@@ -18,6 +18,8 @@ var (
 	mutantPlayAfterCancel     bool
 	mutantStaleKeyCheck       bool
 	mutantForgottenReversal   bool
+	mutantUnreservedPayout    bool
+	mutantForgottenUnblock    bool
 
 	mutantNow  func() int64
 	mutantRoll func(n int64) int64
@@ -42,6 +44,8 @@ func Mutants(nowMS func() int64, roll func(n int64) int64) map[string]*bool {
 		"play-after-cancellation": &mutantPlayAfterCancel,
 		"stale-key-check":         &mutantStaleKeyCheck,
 		"forgotten-reversal":      &mutantForgottenReversal,
+		"unreserved-payout":       &mutantUnreservedPayout,
+		"forgotten-unblock":       &mutantForgottenUnblock,
 	}
 }
 

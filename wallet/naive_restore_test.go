@@ -103,10 +103,19 @@ func (b naiveBooks) expect(p naivePayment, approved bool) string {
 		return "player_blocked"
 	case !approved && (p.kind == wallet.KindCorrection || p.wallet == 1 && p.kind != wallet.KindDeposit):
 		return "second_approver_required"
-	case p.kind == wallet.KindWithdraw && b.netMinor[p.wallet]+p.changeMinor < 0:
+	case p.kind == wallet.KindWithdraw && b.netMinor[p.wallet]+p.changeMinor < b.reservedMinor(p.wallet):
 		return "insufficient_funds"
 	}
 	return b.expectOfOriginal(p)
+}
+
+func (b naiveBooks) reservedMinor(wallet int) (sum int64) {
+	for id, p := range b.undone {
+		if id.wallet == wallet {
+			sum += max(-p.changeMinor, 0)
+		}
+	}
+	return sum
 }
 
 func (b naiveBooks) expectOfOriginal(p naivePayment) string {
@@ -221,7 +230,7 @@ func (m *restoreModel) restore() {
 	m.now, m.seq, m.chain = m.backedUp, head.Seq, head.Hash
 	m.must(&wallet.NewEpoch{Cluster: fmt.Sprint("after ", head.Epoch), Epoch: head.Epoch + 1})
 	for i, p := range m.later {
-		op := &wallet.UndonePayment{Epoch: head.Epoch, Seq: uint64(i)}
+		op := &wallet.UndonePayment{Epoch: head.Epoch, Seq: uint64(i), MovedMinor: p.changeMinor}
 		op.Payment, _ = wallet.PaymentOf(p.op(true))
 		if _, again := m.now.undone[p.naiveID]; again {
 			m.refused(wallet.NotApplied, wallet.CodeKeyReused, op)
@@ -239,7 +248,7 @@ func (m *restoreModel) restore() {
 
 func (m *restoreModel) compare() {
 	for i, netMinor := range m.now.netMinor {
-		if v := m.view(walletID(byte(i))); v.BalanceMinor != max(netMinor, 0) || v.DebtMinor != max(-netMinor, 0) {
+		if v := m.view(walletID(byte(i))); v.BalanceMinor != max(netMinor, 0) || v.DebtMinor != max(-netMinor, 0) || v.ReservedMinor != m.now.reservedMinor(i) {
 			m.t.Fatalf("%+v, want a net balance of %d", v, netMinor)
 		}
 	}

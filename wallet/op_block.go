@@ -50,6 +50,8 @@ type Block struct {
 	// records in Copy, and Change then only documents the request.
 	Change *BlockChange
 	Copy   *BlockRecords
+	// Requests belongs to Copy. It requires version 12 and is never journaled.
+	Requests BlockRequests
 }
 
 // BlockChange describes the block to place or lift.
@@ -94,6 +96,9 @@ func (o *Block) encode(w *writer) {
 	}
 	if o.Copy != nil {
 		o.Copy.encode(w)
+		if len(o.Requests) != 0 {
+			o.Requests.encode(w)
+		}
 	}
 }
 
@@ -110,10 +115,16 @@ func (o *Block) decode(r *reader) {
 	if o.Change == nil || r.more() {
 		o.Copy = new(r.blockRecords())
 	}
+	if r.more() {
+		o.Requests = r.blockRequests()
+	}
 }
 
 func (o *Block) fieldsVersion() uint8 {
-	if o.Change != nil || o.Copy != nil {
+	switch {
+	case o.Copy != nil && len(o.Requests) != 0:
+		return versionReplay
+	case o.Change != nil || o.Copy != nil:
 		return versionProtection
 	}
 	return 0
@@ -121,7 +132,7 @@ func (o *Block) fieldsVersion() uint8 {
 
 func (o *Block) redacted() Op {
 	c := *o
-	c.Lookup = Hash{}
+	c.Lookup, c.Requests = Hash{}, nil
 	return &c
 }
 
@@ -150,7 +161,7 @@ func (o *Block) apply(s *Shard) (*Result, error) {
 // result or a refusal instead if o changes nothing.
 func (s *Shard) nextBlock(old *block, o *Block) (*block, *Result, error) {
 	if s.version < o.fieldsVersion() {
-		return nil, nil, refuseRetryable(CodeUnsupportedVersion, "independent blocks need ledger version %d, but version %d is active", versionProtection, s.version)
+		return nil, nil, refuseRetryable(CodeUnsupportedVersion, "independent blocks need ledger version %d, but version %d is active", o.fieldsVersion(), s.version)
 	}
 	repeat, err := s.decidedKey(o.key(), o.Key, o.digest())
 	usedKey := repeat != nil || err != nil
@@ -161,7 +172,7 @@ func (s *Shard) nextBlock(old *block, o *Block) (*block, *Result, error) {
 	if err := o.check(); err != nil {
 		return nil, nil, err
 	}
-	if old.late(o) {
+	if old.late(o) || old.includes(o) {
 		return nil, s.repeatResult(savedResult{seq: old.seq}), nil
 	}
 	b := &block{}
@@ -190,6 +201,8 @@ type block struct {
 	// one of them turns it into a record.
 	legacy  Blocked
 	records BlockRecords
+	// requests is empty before version 12.
+	requests BlockRequests
 	// tokens counts the Block operations that revoked the player's tokens.
 	tokens uint64
 	// seq is the journal sequence of the last Block operation. number is the highest
@@ -307,6 +320,11 @@ func (b *block) carryOut(o *Block, nowMS int64, version uint8) (err error) {
 	if err != nil {
 		return err
 	}
+	if o.Copy != nil {
+		b.requests = o.Requests
+	} else if version >= versionReplay {
+		b.requests = b.requests.With(o.Request())
+	}
 	if next.AddsTo(b.records) {
 		b.tokens++
 	}
@@ -393,8 +411,9 @@ func (s *Shard) mayClaim(o *Claim) error {
 
 // Flags in a packed block's first byte.
 const (
-	blockHasRecords = 0x80
-	blockClosed     = 0x40
+	blockHasRecords  = 0x80
+	blockClosed      = 0x40
+	blockHasRequests = 0x20
 )
 
 func (b *block) pack(w *writer) {
@@ -405,6 +424,9 @@ func (b *block) pack(w *writer) {
 	if b.closed {
 		first |= blockClosed
 	}
+	if len(b.requests) != 0 {
+		first |= blockHasRequests
+	}
 	w.byte(first)
 	w.uint(b.tokens)
 	w.uint(b.seq)
@@ -412,15 +434,21 @@ func (b *block) pack(w *writer) {
 	if len(b.records) != 0 {
 		b.records.encode(w)
 	}
+	if len(b.requests) != 0 {
+		b.requests.encode(w)
+	}
 }
 
 func (b *block) unpack(r *reader) {
 	first := r.byte()
-	b.legacy, b.tokens, b.seq, b.number = Blocked(first&^(blockHasRecords|blockClosed)), r.uint(), r.uint(), r.uint()
+	b.legacy, b.tokens, b.seq, b.number = Blocked(first&^(blockHasRecords|blockClosed|blockHasRequests)), r.uint(), r.uint(), r.uint()
 	b.closed = first&blockClosed != 0
 	r.set(b.seq != 0)
 	if first&blockHasRecords != 0 {
 		b.records = r.blockRecords()
 		r.set(len(b.records) != 0)
+	}
+	if first&blockHasRequests != 0 {
+		b.requests = r.blockRequests()
 	}
 }

@@ -38,10 +38,12 @@ func (o *CancelFreeRounds) apply(s *Shard) (*Result, error) {
 	if err := o.checkOrigin(); err != nil {
 		return nil, err
 	}
-	if !s.keyUsed(purposeKey(o.Wallet, o.GrantID, purposeGrant)) {
+	a := s.account(o.Wallet)
+	// A restore cancels a grant without reading the key files.
+	isListed := s.version >= versionReplay && s.grantsOf(a).find(o.GrantID) != nil
+	if !isListed && !s.keyUsed(purposeKey(o.Wallet, o.GrantID, purposeGrant)) {
 		return nil, refuse(CodeUnknownGrant, "the wallet has no grant %q", o.GrantID)
 	}
-	a := s.account(o.Wallet)
 	a.seq++
 	res := s.walletResult(a)
 	res.Free.GrantID = o.GrantID

@@ -131,6 +131,9 @@ func (o *Withdraw) apply(s *Shard) (*Result, error) {
 	if a.balance < o.AmountMinor {
 		return nil, refuse(CodeInsufficientFunds, "the balance is %d", a.balance)
 	}
+	if err := s.checkUnreserved(a, o.AmountMinor); err != nil {
+		return nil, err
+	}
 	return s.moveCash(a, -o.AmountMinor, key, rec)
 }
 

@@ -10,9 +10,9 @@ const CodeWalletInUse Code = "wallet_in_use"
 const ErasedReason = "the player is erased"
 
 // CloseWallet is the first step of erasing a player. It blocks play and deposits permanently, revokes
-// the player's tokens, and deletes what the wallet stores about them: the copy of their blocks, and
-// the player id and tokens of a seamless wallet. Other payments stay possible, because a chargeback
-// can still arrive. It needs two approvers and version 7. Repeating it changes nothing.
+// the player's tokens, and deletes what the wallet stores about them: the copies of their blocks and
+// directory entry, and the player id and tokens of a seamless wallet. Other payments stay possible,
+// because a chargeback can still arrive. It needs two approvers and version 7. Repeating it changes nothing.
 type CloseWallet struct {
 	Meta
 	Wallet ID
@@ -49,6 +49,7 @@ func (o *CloseWallet) apply(s *Shard) (*Result, error) {
 		return s.unchanged(o, s.walletResult(a)), nil
 	}
 	a.block = &block{closed: true, tokens: a.block.state().Tokens + 1, seq: s.seq + 1}
+	s.dropClaimCopy(a.id)
 	if a.seamless() {
 		box := outboxOf(a)
 		box.tokens = nil

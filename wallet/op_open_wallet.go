@@ -6,6 +6,14 @@ type OpenWallet struct {
 	Operator string
 	Currency string
 	Wallet   ID
+	// Entry is a copy of the wallet's directory entry, or nil. It requires version 12 and is never journaled.
+	Entry *EntryCopy
+}
+
+// EntryCopy holds the fields of a [Claim] that identify its player.
+type EntryCopy struct {
+	Lookup               Hash
+	Identity, WrappedKey []byte
 }
 
 // Kind implements Op.
@@ -16,11 +24,32 @@ func (o *OpenWallet) encode(w *writer) {
 	w.string(o.Operator)
 	w.string(o.Currency)
 	w.id(o.Wallet)
+	if e := o.Entry; e != nil {
+		w.hash(e.Lookup)
+		w.bytes(e.Identity)
+		w.bytes(e.WrappedKey)
+	}
 }
 
 func (o *OpenWallet) decode(r *reader) {
 	o.Meta.decode(r)
 	o.Operator, o.Currency, o.Wallet = r.string(), r.string(), r.id()
+	if r.more() {
+		o.Entry = &EntryCopy{r.hash(), r.bytes(), r.bytes()}
+	}
+}
+
+func (o *OpenWallet) fieldsVersion() uint8 {
+	if o.Entry != nil {
+		return versionReplay
+	}
+	return 0
+}
+
+func (o *OpenWallet) redacted() Op {
+	c := *o
+	c.Entry = nil
+	return &c
 }
 
 func (o *OpenWallet) apply(s *Shard) (*Result, error) {
@@ -40,6 +69,12 @@ func (o *OpenWallet) apply(s *Shard) (*Result, error) {
 	}
 	if o.Wallet.IsZero() {
 		return nil, refuse(CodeInvalid, "the wallet id must not be zero")
+	}
+	if e := o.Entry; e != nil {
+		if s.version < versionReplay || e.Lookup.IsZero() || max(len(e.Identity), len(e.WrappedKey)) > maxPersonBytes {
+			return nil, refuse(CodeInvalid, "a copy of a directory entry needs a lookup and ledger version %d", versionReplay)
+		}
+		s.keepClaimCopy(&Claim{Operator: o.Operator, Currency: o.Currency, Wallet: o.Wallet, Lookup: e.Lookup, Identity: e.Identity, WrappedKey: e.WrappedKey})
 	}
 	a := &account{id: o.Wallet, operator: o.Operator, currency: currency, seq: 1}
 	if profile.Seamless() {

@@ -23,6 +23,9 @@ type SetLimits struct {
 	// Confirm applies pending values that have cooled off. Changes must repeat them. It requires
 	// version 7.
 	Confirm bool
+	// Undone only stores the key of a request that a restore has undone, and whose result it keeps.
+	// Only a restore sets it. It requires version 12.
+	Undone bool
 }
 
 // LimitChange requests a value for one limit. 0 removes the limit.
@@ -48,8 +51,12 @@ func (o *SetLimits) encodeRequest(w *writer) {
 		w.byte(byte(c.Kind))
 		w.int(c.Value)
 	}
+	// No state of version 6 starts with these tags, because they are negative numbers.
+	if o.Undone {
+		w.byte(tagUndoneLimits)
+	}
 	if o.isExtended() {
-		w.byte(tagExtendedLimits) // no state of version 6 starts with it, because it is a negative number
+		w.byte(tagExtendedLimits)
 		w.bool(o.Confirm)
 		encodeRestored(w, o.Restored)
 	} else if o.Restored != nil {
@@ -60,6 +67,9 @@ func (o *SetLimits) encodeRequest(w *writer) {
 func (o *SetLimits) isExtended() bool { return o.Confirm || o.Restored.isExtended() }
 
 func (o *SetLimits) fieldsVersion() uint8 {
+	if o.Undone {
+		return versionReplay
+	}
 	if o.isExtended() || slices.ContainsFunc(o.Changes, func(c LimitChange) bool { return c.Kind >= limitKinds && c.Kind < allKinds }) {
 		return versionPlayerLimits
 	}
@@ -72,6 +82,7 @@ func (o *SetLimits) decode(r *reader) {
 	for range r.items() {
 		o.Changes = append(o.Changes, LimitChange{LimitKind(r.byte()), r.int()})
 	}
+	o.Undone = r.tagged(tagUndoneLimits)
 	if r.tagged(tagExtendedLimits) {
 		o.Confirm, o.Restored = r.bool(), decodeRestored(r)
 		r.set(o.isExtended())
@@ -85,7 +96,9 @@ func (o *SetLimits) key() cashKey { return scopedKey(o.Wallet[:], o.Key, "limits
 
 func (o *SetLimits) digest() Hash {
 	w := &writer{b: []byte{domainRequest, byte(KindSetLimits)}}
-	o.encodeRequest(w)
+	request := *o
+	request.Undone = false
+	request.encodeRequest(w)
 	return sha256.Sum256(w.b)
 }
 
@@ -101,6 +114,15 @@ func (o *SetLimits) apply(s *Shard) (*Result, error) {
 	if err := o.check(s, a); err != nil {
 		return nil, err
 	}
+	if !o.Undone {
+		o.carryOut(s, a)
+	}
+	s.keepCash(key, &cashRecord{request: s.cashDigest(request), kind: KindSetLimits})
+	a.seq++
+	return s.walletResult(a), nil
+}
+
+func (o *SetLimits) carryOut(s *Shard, a *account) {
 	if a.hasLimits = true; o.Restored != nil {
 		s.restoreLimits(a, o.Restored)
 	}
@@ -108,9 +130,6 @@ func (o *SetLimits) apply(s *Shard) (*Result, error) {
 	for _, c := range o.Changes {
 		o.change(s, a, c, closed && c.Kind < lossPeriods)
 	}
-	s.keepCash(key, &cashRecord{request: s.cashDigest(request), kind: KindSetLimits})
-	a.seq++
-	return s.walletResult(a), nil
 }
 
 // change applies one change. In a wallet that a sibling has closed, any limit is an increase.
@@ -153,6 +172,8 @@ func (o *SetLimits) check(s *Shard, a *account) error {
 		return refuseRetryable(CodeUnsupportedVersion, "these limits need ledger version %d, but version %d is active", o.fieldsVersion(), s.version)
 	case !validName(o.Key) || len(o.Changes) > int(most) || len(o.Changes) == 0 && o.Restored == nil:
 		return refuse(CodeInvalid, "setting limits needs a key of 1 to %d bytes and at least one limit", maxKeyBytes)
+	case o.Undone: // it passed the other checks when it was first applied
+		return o.checkOrigin()
 	}
 	for _, c := range o.Changes {
 		if err := c.check(&s.operators[a.operator].settings().Rules); err != nil {

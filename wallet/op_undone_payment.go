@@ -9,8 +9,8 @@ import (
 
 // UndonePayment reserves the transaction id of a payment that a restore has undone (PROTOCOL 47).
 // The money has already moved outside the ledger, so when the operator repeats the payment,
-// neither a block, a missing approval nor a low balance prevents it. Only a restore writes this
-// operation. It moves no money, and requires version 7.
+// neither a block, a missing approval nor a low balance prevents it. Until then, the amount of a
+// debit is reserved too. Only a restore writes this operation. It moves no money, and requires version 7.
 type UndonePayment struct {
 	Meta
 	Payment Payment
@@ -61,6 +61,7 @@ func (o *UndonePayment) apply(s *Shard) (*Result, error) {
 	kept.Meta = Meta{}
 	kept.encode(w)
 	s.undone.put(key.packed, w.b)
+	s.indexUndone(key.packed, o)
 	s.work = nil // the wallet has not changed, so this is not one of its records
 	return &Result{}, nil
 }

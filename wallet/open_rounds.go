@@ -25,7 +25,14 @@ type OpenRound struct {
 
 // indexRounds records whether a wallet has an open round.
 func (s *Shard) indexRounds(a *account) {
-	if slices.ContainsFunc(a.sessions, func(ses *session) bool { return ses.round != nil }) {
+	inRound, frozen := false, 0
+	for _, ses := range a.sessions {
+		inRound = inRound || ses.round != nil
+		if ses.round != nil && ses.round.frozen {
+			frozen++
+		}
+	}
+	if s.indexFrozen(a, frozen); inRound {
 		s.inRound.put(a.id, []byte{1})
 	} else {
 		s.inRound.drop(a.id)

@@ -24,6 +24,9 @@ type packedState struct {
 	unlinked tree
 	// undone holds the payments that a restore has undone, by their unused cash keys.
 	undone tree
+	outstandingIndex
+	// claimCopies is a ring of the newest wallets' directory entries.
+	claimCopies tree
 	// inRound is the set of wallets that have an open round, and inOutbox of those whose outbox
 	// has items. Both are derived from wallets.
 	inRound, inOutbox tree
@@ -34,7 +37,8 @@ type packedState struct {
 
 func (p *packedState) init() {
 	p.generations = generations{now: 1}
-	p.unlinked.generations = &p.generations
+	p.outstandingIndex.init()
+	p.unlinked.generations, p.claimCopies.generations = &p.generations, &p.generations
 	p.inRound.generations, p.inOutbox.generations, p.undone.generations = &p.generations, &p.generations, &p.generations
 	p.wallets.generations, p.persons.generations, p.cashKeys.generations = &p.generations, &p.generations, &p.generations
 }

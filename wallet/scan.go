@@ -17,6 +17,8 @@ type BlockState struct {
 	// Blocked is the legacy block, which applies in addition to Records.
 	Blocked Blocked
 	Records BlockRecords
+	// Requests is empty before version 12.
+	Requests BlockRequests `json:",omitempty"`
 	// Tokens counts the revocations of the player's tokens.
 	Tokens uint64
 	// Seq is the sequence of the last Block operation, and Number the highest Block.Number.
@@ -27,7 +29,7 @@ func (b *block) state() BlockState {
 	if b == nil {
 		return BlockState{}
 	}
-	return BlockState{Blocked: b.legacy, Records: b.records, Tokens: b.tokens, Seq: b.seq, Number: b.number}
+	return BlockState{Blocked: b.legacy, Records: b.records, Requests: b.requests, Tokens: b.tokens, Seq: b.seq, Number: b.number}
 }
 
 // WalletBlock returns a wallet's block state, and reports whether the wallet exists.

@@ -54,6 +54,8 @@ func (s *Shard) checkFunds(ev *Evaluation, a *account, req *PlayRequest, costMin
 		return refuse(CodeInvalid, "wallet %s is not seamless", a.id)
 	case costMinor > a.balance:
 		return refuse(CodeInsufficientFunds, "the round costs %d, the balance is %d", costMinor, a.balance)
+	default:
+		return s.checkUnreserved(a, costMinor)
 	}
 	return nil
 }

@@ -115,8 +115,8 @@ func (d *streamReader) next(number int) (end bool, err error) {
 		d.key = key
 	case kind == sectionNames && before != kind:
 		d.names(r)
-	case kind == sectionNames || kind > sectionKeyFiles, kind >= sectionUndone && d.format < versionReconcile,
-		kind == sectionKeyFiles && d.s.version < versionKeyRecords:
+	case kind == sectionNames || kind > sectionClaimCopies, kind >= sectionUndone && d.format < versionReconcile,
+		kind == sectionKeyFiles && d.s.version < versionKeyRecords, kind == sectionClaimCopies && d.s.version < versionReplay:
 		return false, fmt.Errorf("unknown section: %w", ErrUnsupported)
 	case kind > sectionPersons && (kind > sectionCashQueue) != (d.format >= versionBrief):
 		return false, fmt.Errorf("section of another format: %w", ErrDamaged)
@@ -206,8 +206,12 @@ func (d *streamReader) take(kind byte, id ID, value []byte) error {
 	case sectionPersons:
 		return errors.Join(d.sorted(&d.s.persons, id, value), checkClaim(id, value, d.s.names.list))
 	case sectionUndone:
-		_, err := unpackUndone(value)
+		undone, err := unpackUndone(value)
+		d.s.indexUndone(id, undone)
 		return errors.Join(d.sorted(&d.s.undone, id, value), err)
+	case sectionClaimCopies:
+		_, err := unpackClaimCopy(value)
+		return errors.Join(d.sorted(&d.s.claimCopies, id, value), err)
 	case sectionUnlinked:
 		return d.sorted(&d.s.unlinked, id, value)
 	case sectionKeyFiles:

@@ -34,6 +34,8 @@ const (
 	// sectionKeyFiles replaces the list in the head since ledger version 11, because the size of
 	// one section is limited.
 	sectionKeyFiles = 21
+	// sectionClaimCopies exists since ledger version 12.
+	sectionClaimCopies = 22
 )
 
 // snapshotStart encodes the header and the small sections, which are not streamed.
@@ -174,7 +176,8 @@ func (f *Frozen) write(b *blockWriter) error {
 		keys = b.sortedKeys
 	}
 	err := errors.Join(b.tree(sectionWallets, &f.wallets), b.tree(sectionPersons, &f.persons), keys(&f.cashKeys),
-		b.tree(sectionUndone, &f.undone), b.tree(sectionUnlinked, &f.unlinked), b.keyFiles(f.keyFiles, f.keyOrigins))
+		b.tree(sectionUndone, &f.undone), b.tree(sectionUnlinked, &f.unlinked), b.keyFiles(f.keyFiles, f.keyOrigins),
+		b.tree(sectionClaimCopies, &f.claimCopies))
 	if err != nil {
 		return err
 	}

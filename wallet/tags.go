@@ -12,6 +12,7 @@ const (
 	tagLimits         = 0x52
 	tagExtendedLimits = 0x53
 	tagSiblings       = 0x54
+	tagUndoneLimits   = 0x55
 	tagLastGame       = 0x56
 	tagCarry          = 0x58
 	tagSeedSeq        = 0x5a

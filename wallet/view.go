@@ -40,6 +40,8 @@ type View struct {
 	CarryFraction int64
 	// Seamless is true if the casino keeps the balance. BalanceMinor is then 0.
 	Seamless bool
+	// ReservedMinor is the sum of the undone debits. It can exceed the balance.
+	ReservedMinor int64
 }
 
 // SessionView is an open session of a View.
@@ -191,7 +193,7 @@ func (s *Shard) View(id ID) (View, bool) {
 	}
 	v := View{Wallet: a.id, Operator: a.operator, Currency: a.currency, BalanceMinor: a.balance, HeldMinor: a.held, DebtMinor: a.debt, Seq: a.seq}
 	v.LastSeq, v.CarryFraction, v.Seamless = a.links.last, a.carryFraction, a.seamless()
-	v.Grants = s.grantViews(a)
+	v.Grants, v.ReservedMinor = s.grantViews(a), s.reservedMinor(a)
 	if b := a.block; b != nil {
 		v.Blocked, v.BlockedSeq = b.at(s.ClockMS()), b.seq
 		v.Strictest = b.records.strictest(s.ClockMS()).BlockOrigin

@@ -237,13 +237,14 @@ func (w *lossWorld) checkPlayers(result *restore.Result) {
 	}
 	w.await("the blocks are in force", func() error {
 		got := []bool{blocked(w.own, "visitor"), blocked(w.home, "traveller"), blocked(w.own, "orphan"), blocked(w.own, "local"), blocked(w.home, "anna")}
-		if want := []bool{true, true, !w.survives, false, false}; !slices.Equal(got, want) {
+		if want := []bool{true, true, false, false, false}; !slices.Equal(got, want) {
 			return fmt.Errorf("got %v, want %v", got, want)
 		}
 		return nil
 	})
-	if listed := result.UnclaimedWallets == 1; listed == w.survives {
-		t.Errorf("%d wallets are listed as unclaimed", result.UnclaimedWallets)
+	again, err := w.own.OpenWallet(w.ctx, &edgereelv1.OpenWalletRequest{Player: "orphan", Currency: currency, HomeRegion: "eu-west"})
+	if w.must(err); again.GetWallet().GetWallet() != w.wallets["orphan"] || result.UnclaimedWallets != 0 {
+		t.Errorf("the repeated registration returns %v, and %d wallets are listed as unclaimed", again.GetWallet(), result.UnclaimedWallets)
 	}
 	if err := nextStep(w.ctx, w.sessions["local"]); client.CodeOf(err) != "token_revoked" {
 		t.Errorf("a step with a token from before the restore: %v", err)

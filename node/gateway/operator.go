@@ -71,7 +71,7 @@ func (o *operators) OpenWallet(ctx context.Context, req *edgereelv1.OpenWalletRe
 		return nil, fmt.Errorf("read the claimed wallet: %w", err)
 	}
 	res, home := &edgereelv1.OpenWalletResponse{}, slots.Of(id.Slot())
-	open := &edgereelv1.OpenClaimedRequest{Wallet: claimed.GetWallet(), Currency: req.GetCurrency()}
+	open := &edgereelv1.OpenClaimedRequest{Wallet: claimed.GetWallet(), Currency: req.GetCurrency(), Player: req.GetPlayer()}
 	if err := o.routeTo(ctx, home, open, res); err != nil {
 		return nil, awaitingProfile(directory, err)
 	}

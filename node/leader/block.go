@@ -14,14 +14,15 @@ import (
 )
 
 // order converts an operator's block or unblock order to a ledger operation.
-func order(call *Call, o *edgereelv1.PlayerOrder) *wallet.Block {
+func (s *Service) order(call *Call, o *edgereelv1.PlayerOrder) *wallet.Block {
 	b := &wallet.Block{Meta: meta(call, o.GetReason()), Key: o.GetKey(), Person: call.person(o.GetPerson()), Number: o.GetNumber()}
 	b.Blocked = blockedActions(o.GetPlay(), o.GetDeposits(), o.GetWithdrawals())
 	if c := o.GetChange(); c != nil {
 		b.Change = &wallet.BlockChange{ID: c.GetBlockId(), UntilMS: c.GetUntilMs(), SelfExclusion: c.GetSelfExclusion()}
 	}
 	if o.GetCopy() != nil {
-		b.Copy = new(blockRecords(o.GetCopy()))
+		b.Copy, b.Requests = new(blockRecords(o.GetCopy())), o.GetCopy().GetRequests()
+		s.cfg.Group.View(func(sh *wallet.Shard) { b.FitVersion(sh.Head().Version) })
 	}
 	return b
 }
@@ -62,7 +63,7 @@ func (s *Service) findPlayer(ctx context.Context, call *Call, req *edgereelv1.Fi
 	person := wallet.Hash(s.cfg.Directory.Lookup(call.Principal.GetOperator(), req.GetPlayer(), ""))
 	asked := cmp.Or(req.GetUnite(), req.GetOrder())
 	if asked != nil {
-		b := order(call, asked)
+		b := s.order(call, asked)
 		b.Lookup, op = person, b
 		decide = func(sh *wallet.Shard) (_ *wallet.Result, err error) {
 			if req.GetUnite() != nil {
@@ -107,7 +108,7 @@ func unite(sh *wallet.Shard, b *wallet.Block, other *edgereelv1.PlayerOrder) err
 		added := slices.DeleteFunc(blockRecords(other.GetCopy()), func(r wallet.BlockRecord) bool { return slices.Contains(list, r) })
 		list, b.Number = slices.Concat(added, list), other.GetNumber()+1
 	}
-	b.Copy, b.Blocked = &list, list.Blocked(sh.ClockMS())
+	b.Copy, b.Blocked, b.Requests = &list, list.Blocked(sh.ClockMS()), own.Requests
 	return err
 }
 
@@ -132,6 +133,7 @@ func (s *Service) playerEntries(ctx context.Context, call *Call, player string) 
 	}
 	s.cfg.Group.View(func(sh *wallet.Shard) {
 		res.Blocks, res.BlocksNumber = blockMessages(state.All(legacy), sh.ClockMS()), state.Number
+		res.Blocks.Requests = state.Requests
 		res.IndependentBlocks = sh.Head().Version >= wallet.VersionOf(&wallet.Block{Change: &wallet.BlockChange{}})
 		for _, currency := range sh.CurrencyCodesOf(operator) {
 			if id, ok := sh.Claimed(wallet.Hash(s.cfg.Directory.Lookup(operator, player, currency))); ok {
@@ -149,7 +151,7 @@ func (s *Service) blockWallet(ctx context.Context, call *Call, req *edgereelv1.B
 	if err != nil {
 		return nil, refuse(wallet.CodeInvalid, "%v", err)
 	}
-	op := order(call, req.GetOrder())
+	op := s.order(call, req.GetOrder())
 	op.Wallet = id
 	if _, err := s.commitOwn(ctx, call, id, op); err != nil && !storage.IsPruned(err) { // only a repeated order reads its record
 		return nil, err

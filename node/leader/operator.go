@@ -125,7 +125,22 @@ func (s *Service) openClaimed(ctx context.Context, call *Call, req *edgereelv1.O
 		return nil, err
 	}
 	op := &wallet.OpenWallet{Meta: meta(call, ""), Operator: call.Principal.GetOperator(), Currency: req.GetCurrency(), Wallet: id}
-	if _, err := s.commit(ctx, call, id, undecided, func() (wallet.Op, error) { return op, nil }); err != nil {
+	keepsEntry := false
+	_, err = s.commit(ctx, call, id, func(sh *wallet.Shard) (*wallet.Result, error) {
+		_, exists := sh.WalletBlock(id)
+		keepsEntry = !exists && req.GetPlayer() != "" && sh.Head().Version >= wallet.VersionOf(&wallet.OpenWallet{Entry: &wallet.EntryCopy{}})
+		return nil, nil
+	}, func() (wallet.Op, error) {
+		if keepsEntry {
+			identity, wrapped, err := s.cfg.Directory.SealIdentity(id, req.GetPlayer())
+			if err != nil {
+				return nil, notReady(err)
+			}
+			op.Entry = &wallet.EntryCopy{Lookup: s.cfg.Directory.Lookup(op.Operator, req.GetPlayer(), op.Currency), Identity: identity, WrappedKey: wrapped}
+		}
+		return op, nil
+	})
+	if err != nil {
 		return nil, err
 	}
 	res, err := s.read(ctx, call, req.GetWallet())

@@ -71,6 +71,8 @@ func explainRefusal(v *wallet.View, attempt *wallet.Attempt, refusal *wallet.Ref
 		text = fmt.Sprintf("The brand's catalogue or its jurisdiction does not offer the game in %s.", v.Currency.Code)
 	case code == wallet.CodeInsufficientFunds && v.DebtMinor != 0:
 		text = fmt.Sprintf("The balance is empty, and deposits first repay a debt of %s.", money(v.DebtMinor))
+	case code == wallet.CodeInsufficientFunds && v.ReservedMinor != 0:
+		text = fmt.Sprintf("%s, the balance is %s, and %s is reserved for payments that a restore has undone.", costs, money(v.BalanceMinor), money(v.ReservedMinor))
 	case code == wallet.CodeInsufficientFunds:
 		text = fmt.Sprintf("%s, and the balance is %s.", costs, money(v.BalanceMinor))
 	case code == wallet.CodeStakeLimit && refusal.Resume == nil:

@@ -29,7 +29,7 @@ func WalletMessage(v *wallet.View) *edgereelv1.Wallet {
 		Wallet: v.Wallet.String(), Currency: v.Currency.Code, Exponent: uint32(v.Currency.Exponent),
 		BalanceMinor: v.BalanceMinor, HeldMinor: v.HeldMinor, DebtMinor: v.DebtMinor, WalletSeq: v.Seq, FreeRounds: activeGrants(v),
 	}
-	w.CarryFraction, w.Seamless = v.CarryFraction, v.Seamless
+	w.CarryFraction, w.Seamless, w.ReservedMinor = v.CarryFraction, v.Seamless, v.ReservedMinor
 	w.Limits, w.RealityCheck = limitMessages(v.Limits), realityMessage(v.Reality)
 	if !v.NextCommitment.IsZero() {
 		w.NextCommitment = v.NextCommitment.String()

@@ -39,6 +39,7 @@ type Metrics struct {
 	clockSkew, timeAhead     *prometheus.GaugeVec
 	missing, lost            *prometheus.GaugeVec
 	journal, stateBudget     *prometheus.GaugeVec
+	undone, frozen           *prometheus.GaugeVec
 	canaryRounds             *prometheus.GaugeVec
 	canaryReturn             *prometheus.GaugeVec
 	canaryRollbacks          *prometheus.CounterVec
@@ -99,6 +100,8 @@ func newMetrics(registry prometheus.Registerer, cfg Config) (*Metrics, error) {
 		journal: gauge("journal_bytes", "Size of a shard's journal on this node's disk. Packing and archiving reduce it.", "shard"),
 
 		stateBudget: gauge("state_budget_used_ratio", "Part of an operator's memory for open rounds that is in use. Near 1, its games with state take no new rounds.", "shard", "operator"),
+		undone:      gauge("undone_payments", "Payments that a restore has undone, and that have been neither repeated nor cancelled.", "shard", "operator"),
+		frozen:      gauge("frozen_rounds", "Rounds that wait for staff to resolve them.", "shard", "operator"),
 
 		canaryRounds:    gauge("canary_rounds", "Rounds of a game's canary when this node last tested it.", "game", "mode"),
 		canaryReturn:    gauge("canary_return_ratio", "Observed return of a game's canary per unit of cost.", "game", "mode"),
@@ -119,7 +122,7 @@ func newMetrics(registry prometheus.Registerer, cfg Config) (*Metrics, error) {
 	m.engine = gauge("engine_fault", "1 if this node's game engine has the fault: self_test if its compiler computed wrong outcomes, or interpreter if it cannot compile games.", "fault")
 	build := gauge("build_info", "Constant 1, labelled with the node's build and identity.", "build", "cluster", "node", "region")
 	all := append(runtimeCollectors(), m.rounds, m.steps, m.incidents, m.stakes, m.wins, m.freeStakes, m.freeWins, m.refusals, m.limited, m.leaderChanges,
-		m.evaluate, m.commit, m.batch, fsync, m.leads, m.sequence, m.voters, m.lag, m.queue, m.members, m.differs, m.still, m.modules, m.engine, damaged, segments, free, m.journal, m.stateBudget, m.missing, m.lost, trust, clock, m.clockSkew, m.timeAhead, build,
+		m.evaluate, m.commit, m.batch, fsync, m.leads, m.sequence, m.voters, m.lag, m.queue, m.members, m.differs, m.still, m.modules, m.engine, damaged, segments, free, m.journal, m.stateBudget, m.undone, m.frozen, m.missing, m.lost, trust, clock, m.clockSkew, m.timeAhead, build,
 		m.canaryRounds, m.canaryReturn, m.canaryRollbacks, m.liveAlarms, m.keyProviders, m.authorityEnd, m.browserEnd, m.browserLife, m.tokenEnds, m.addressFailures, calls)
 	all = append(all, m.alarms.create()...)
 	all = append(all, m.jackpots.create()...)

@@ -321,7 +321,10 @@ type Wallet struct {
 	CarryFraction int64 `protobuf:"varint,13,opt,name=carry_fraction,json=carryFraction,proto3" json:"carry_fraction,omitempty"`
 	// Whether the casino keeps the balance. A player then gets the casino's balance, or the last
 	// known one if the casino does not respond. Any other caller gets 0.
-	Seamless      bool `protobuf:"varint,14,opt,name=seamless,proto3" json:"seamless,omitempty"`
+	Seamless bool `protobuf:"varint,14,opt,name=seamless,proto3" json:"seamless,omitempty"`
+	// The sum of the debits that a restore has undone. Until they are repeated or cancelled, only
+	// the rest of balance_minor can be staked or withdrawn.
+	ReservedMinor int64 `protobuf:"varint,15,opt,name=reserved_minor,json=reservedMinor,proto3" json:"reserved_minor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -452,6 +455,13 @@ func (x *Wallet) GetSeamless() bool {
 		return x.Seamless
 	}
 	return false
+}
+
+func (x *Wallet) GetReservedMinor() int64 {
+	if x != nil {
+		return x.ReservedMinor
+	}
+	return 0
 }
 
 // RealityCheck describes a wallet's play, in all games, since its last break of 30
@@ -1222,7 +1232,7 @@ const file_edgereel_v1_common_proto_rawDesc = "" +
 	"wallet_seq\x18\x05 \x01(\x04R\twalletSeq\x12\"\n" +
 	"\rshard_time_ms\x18\x06 \x01(\x03R\vshardTimeMs\x12!\n" +
 	"\freceipt_salt\x18\a \x01(\tR\vreceiptSalt\x12\x12\n" +
-	"\x04node\x18\b \x01(\tR\x04node\"\xa4\x04\n" +
+	"\x04node\x18\b \x01(\tR\x04node\"\xcb\x04\n" +
 	"\x06Wallet\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x1a\n" +
 	"\bcurrency\x18\x02 \x01(\tR\bcurrency\x12\x1a\n" +
@@ -1242,7 +1252,8 @@ const file_edgereel_v1_common_proto_rawDesc = "" +
 	"\rreality_check\x18\v \x01(\v2\x19.edgereel.v1.RealityCheckR\frealityCheck\x120\n" +
 	"\x06limits\x18\f \x03(\v2\x18.edgereel.v1.PlayerLimitR\x06limits\x12%\n" +
 	"\x0ecarry_fraction\x18\r \x01(\x03R\rcarryFraction\x12\x1a\n" +
-	"\bseamless\x18\x0e \x01(\bR\bseamless\"J\n" +
+	"\bseamless\x18\x0e \x01(\bR\bseamless\x12%\n" +
+	"\x0ereserved_minor\x18\x0f \x01(\x03R\rreservedMinor\"J\n" +
 	"\fRealityCheck\x12\x1b\n" +
 	"\tnet_minor\x18\x01 \x01(\x03R\bnetMinor\x12\x1d\n" +
 	"\n" +

@@ -380,9 +380,11 @@ func (x *ClaimResponse) GetSlot() uint32 {
 
 // OpenClaimedRequest opens a claimed wallet in its own shard.
 type OpenClaimedRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Wallet        string                 `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
-	Currency      string                 `protobuf:"bytes,2,opt,name=currency,proto3" json:"currency,omitempty"`
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Wallet   string                 `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
+	Currency string                 `protobuf:"bytes,2,opt,name=currency,proto3" json:"currency,omitempty"`
+	// If set, the shard keeps a copy of the directory entry for a while, in case a disaster loses it.
+	Player        string `protobuf:"bytes,3,opt,name=player,proto3" json:"player,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -427,6 +429,13 @@ func (x *OpenClaimedRequest) GetWallet() string {
 func (x *OpenClaimedRequest) GetCurrency() string {
 	if x != nil {
 		return x.Currency
+	}
+	return ""
+}
+
+func (x *OpenClaimedRequest) GetPlayer() string {
+	if x != nil {
+		return x.Player
 	}
 	return ""
 }
@@ -879,8 +888,10 @@ func (x *BlockChange) GetSelfExclusion() bool {
 
 // BlockRecords is all that a shard stores of a player's blocks, including ended ones.
 type BlockRecords struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Records       []*BlockRecord         `protobuf:"bytes,1,rep,name=records,proto3" json:"records,omitempty"`
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Records []*BlockRecord         `protobuf:"bytes,1,rep,name=records,proto3" json:"records,omitempty"`
+	// Digests of the latest blocks and unblocks that led to the records, oldest first.
+	Requests      []uint64 `protobuf:"fixed64,2,rep,packed,name=requests,proto3" json:"requests,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -918,6 +929,13 @@ func (*BlockRecords) Descriptor() ([]byte, []int) {
 func (x *BlockRecords) GetRecords() []*BlockRecord {
 	if x != nil {
 		return x.Records
+	}
+	return nil
+}
+
+func (x *BlockRecords) GetRequests() []uint64 {
+	if x != nil {
+		return x.Requests
 	}
 	return nil
 }
@@ -3793,10 +3811,11 @@ const file_edgereel_v1_mesh_proto_rawDesc = "" +
 	"\tcandidate\x18\x03 \x01(\tR\tcandidate\";\n" +
 	"\rClaimResponse\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x12\n" +
-	"\x04slot\x18\x02 \x01(\rR\x04slot\"H\n" +
+	"\x04slot\x18\x02 \x01(\rR\x04slot\"`\n" +
 	"\x12OpenClaimedRequest\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x1a\n" +
-	"\bcurrency\x18\x02 \x01(\tR\bcurrency\"\x8b\x01\n" +
+	"\bcurrency\x18\x02 \x01(\tR\bcurrency\x12\x16\n" +
+	"\x06player\x18\x03 \x01(\tR\x06player\"\x8b\x01\n" +
 	"\x11FindPlayerRequest\x12\x16\n" +
 	"\x06player\x18\x01 \x01(\tR\x06player\x12.\n" +
 	"\x05order\x18\x02 \x01(\v2\x18.edgereel.v1.PlayerOrderR\x05order\x12.\n" +
@@ -3838,9 +3857,10 @@ const file_edgereel_v1_mesh_proto_rawDesc = "" +
 	"\vBlockChange\x12\x19\n" +
 	"\bblock_id\x18\x01 \x01(\tR\ablockId\x12\x19\n" +
 	"\buntil_ms\x18\x02 \x01(\x03R\auntilMs\x12%\n" +
-	"\x0eself_exclusion\x18\x03 \x01(\bR\rselfExclusion\"B\n" +
+	"\x0eself_exclusion\x18\x03 \x01(\bR\rselfExclusion\"^\n" +
 	"\fBlockRecords\x122\n" +
-	"\arecords\x18\x01 \x03(\v2\x18.edgereel.v1.BlockRecordR\arecords\"\\\n" +
+	"\arecords\x18\x01 \x03(\v2\x18.edgereel.v1.BlockRecordR\arecords\x12\x1a\n" +
+	"\brequests\x18\x02 \x03(\x06R\brequests\"\\\n" +
 	"\x12BlockWalletRequest\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12.\n" +
 	"\x05order\x18\x02 \x01(\v2\x18.edgereel.v1.PlayerOrderR\x05order\"\x83\x02\n" +

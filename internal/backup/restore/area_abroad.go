@@ -13,29 +13,6 @@ import (
 // area's border. The other areas have kept what the restored one has lost, and the reverse can be
 // true of a call that the loss interrupted.
 
-// adoptWalletBlocks gives the restored directory the blocks that only the players' wallets still have.
-func (r *run) adoptWalletBlocks(ctx context.Context, blocks *newestBlocks) error {
-	if r.area == nil {
-		return nil
-	}
-	owners, err := r.shardsBySlot()
-	for i := 0; i < len(r.shards) && err == nil; i++ {
-		err = r.shards[i].newest.ScanClaims(func(c wallet.Claim) error {
-			own, _ := owners[c.Wallet.Slot()].newest.WalletBlock(c.Wallet)
-			if own.Number == 0 {
-				return ctx.Err()
-			}
-			player, ok := shardsettings.PlayerOf(r.directory, &c)
-			if known := cmp.Or(blocks.players[player], &block{}); ok && own.Number > known.Number { // readClaims reports the others
-				own.Tokens = known.Tokens
-				blocks.players[player] = &block{BlockState: shardsettings.MergeBlocks(known.BlockState, own), reason: "ordered before the restore"}
-			}
-			return ctx.Err()
-		})
-	}
-	return err
-}
-
 func (r *run) shardsBySlot() ([]*shard, error) {
 	owners, err := r.walletOwners()
 	byID, bySlot := map[uint32]*shard{}, make([]*shard, len(owners))

@@ -9,17 +9,14 @@ import (
 
 	"github.com/edgereel/edgereel/internal/backup/lineage"
 	"github.com/edgereel/edgereel/internal/cluster/shardsettings"
-	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// block is a block state, and the journal that has its last operation. journal is nil
-// if the block is not from the restored cluster's ledger.
+// block is a block state, and the reason that the journal gives for carrying it over.
 type block struct {
 	wallet.BlockState
 
-	journal *storage.Journal
-	reason  string
+	reason string
 	// unseen is true if the lineage shows that the restored cluster never had this state.
 	unseen bool
 }
@@ -33,7 +30,7 @@ type newestBlocks struct {
 	version uint8
 }
 
-func (b *newestBlocks) add(s *wallet.Shard, journal *storage.Journal, cluster string) error {
+func (b *newestBlocks) add(s *wallet.Shard, cluster string) error {
 	epoch, err := shardsettings.HighestEpoch(s)
 	if err != nil {
 		return err
@@ -43,7 +40,7 @@ func (b *newestBlocks) add(s *wallet.Shard, journal *storage.Journal, cluster st
 	for player, state := range players {
 		known := cmp.Or(b.players[player], &block{})
 		if state.Number > known.Number {
-			known.journal, known.reason = journal, "ordered in cluster "+cluster
+			known.reason = "ordered in cluster " + cluster
 		}
 		known.BlockState = shardsettings.MergeBlocks(known.BlockState, state)
 		b.players[player] = known
@@ -56,10 +53,13 @@ func (r *run) newestBlocks(ctx context.Context) (*newestBlocks, error) {
 	r.relatedLimits, r.read = map[wallet.ID][]wallet.LimitState{}, map[string]lineage.Positions{}
 	r.relatedErasures = map[string][]wallet.ID{}
 	for _, s := range r.allShards() {
-		if err := own.add(s.newest, s.newestJournal, r.cfg.Cluster); err != nil {
+		if err := own.add(s.newest, r.cfg.Cluster); err != nil {
 			return nil, err
 		}
 		notePosition(r.read, r.cfg.Cluster, s.Shard, s.newest.Head().Seq)
+	}
+	if err := r.adoptWalletBlocks(ctx, own); err != nil {
+		return nil, err
 	}
 	for _, from := range r.related {
 		other, limits := &newestBlocks{players: map[wallet.Hash]*block{}}, newForeignLimits()
@@ -80,7 +80,7 @@ func (r *run) readRelated(ctx context.Context, from *source, id uint32, blocks *
 	if err != nil {
 		return err
 	}
-	if err := blocks.add(state.Shard, nil, from.Cluster); err != nil {
+	if err := blocks.add(state.Shard, from.Cluster); err != nil {
 		return err
 	}
 	players, err := state.Shard.PlayerBlocks()
@@ -128,7 +128,7 @@ func (b *newestBlocks) tighten(other *newestBlocks) {
 		if theirs.Blocked&^ours.Blocked != 0 || len(added) != 0 {
 			theirs.Records = slices.Concat(ours.Records, added)
 			theirs.Blocked, theirs.Number = theirs.Blocked|ours.Blocked, max(theirs.Number, ours.Number+1)
-			theirs.Tokens = max(theirs.Tokens, ours.Tokens)
+			theirs.Tokens, theirs.Requests = max(theirs.Tokens, ours.Tokens), ours.Requests.With(theirs.Requests...)
 			b.players[player] = theirs
 		}
 	}
@@ -166,37 +166,13 @@ func (b *block) over(have wallet.BlockState) wallet.BlockState {
 func (r *run) setBlock(s *shard, want shardsettings.Settings, source *block) error {
 	ops, err := shardsettings.Missing(s.state.Shard, want, wallet.Meta{Actor: actor, Reason: source.reason})
 	for i := 0; i < len(ops) && err == nil; i++ {
-		switch op, isBlock := ops[i].(*wallet.Block); {
-		case !isBlock:
-			err = r.apply(s, ops[i])
-		case i < len(ops)-1 || source.journal == nil:
+		if op, isBlock := ops[i].(*wallet.Block); isBlock {
 			err = r.applyBlock(s, op)
-		default:
-			err = r.applyAsOriginal(s, op, source)
+		} else {
+			err = r.apply(s, ops[i])
 		}
 	}
 	return err
-}
-
-// applyAsOriginal applies op with the idempotency key, person and reason of the source's last
-// operation, so that a retry of that request changes nothing.
-func (r *run) applyAsOriginal(s *shard, op *wallet.Block, source *block) error {
-	recorded, err := readOp(source.journal, source.Seq)
-	if err != nil {
-		return err
-	}
-	if original, ok := recorded.(*wallet.Block); ok {
-		op.Person, op.Reason = original.Person, original.Reason
-		retry := *op
-		retry.Key = original.Key
-		if original.Change != nil {
-			retry.Copy, retry.Change, retry.Blocked = new(source.All(wallet.BlockOrigin{Reason: source.reason, Person: actor})), original.Change, original.Blocked
-		}
-		if r.applyBlock(s, &retry) == nil {
-			return nil
-		} // otherwise this shard has used the key, and the new one takes its place
-	}
-	return r.applyBlock(s, op)
 }
 
 // applyBlock fails if the ledger takes op for a retry or for an outdated operation.

@@ -11,10 +11,10 @@ import (
 
 // carryForward starts the new epoch, and applies what must not go back in time.
 func (r *run) carryForward(ctx context.Context) error {
-	blocks, err := r.newestBlocks(ctx)
-	if err == nil {
-		err = r.adoptWalletBlocks(ctx, blocks)
+	if err := r.findLostClaims(); err != nil {
+		return err
 	}
+	blocks, err := r.newestBlocks(ctx)
 	if err != nil {
 		return err
 	}
@@ -67,6 +67,10 @@ func (r *run) startEpoch(ctx context.Context, blocks *newestBlocks) error {
 	}
 	merged := shardsettings.Merge(all...)
 	merged.Version = max(merged.Version, blocks.version, wallet.VersionOf(&wallet.UndonePayment{}))
+	if slices.ContainsFunc(r.shards, func(s *shard) bool { return s.Undone > 0 }) {
+		// Undone debits must be reserved before the cluster serves, also if it holds an upgrade.
+		merged.Version = max(merged.Version, wallet.VersionOf(&wallet.SetLimits{Undone: true}))
+	}
 	return r.eachShard(ctx, func(ctx context.Context, s *shard) error {
 		ended := s.state.Shard.Head()
 		if err := r.apply(s, &wallet.NewEpoch{Meta: r.meta(), Cluster: r.plan.Cluster, Epoch: r.result.Epoch}); err != nil {
@@ -122,7 +126,8 @@ func (r *run) carryDirectory(ctx context.Context, s *shard) error {
 }
 
 // carryErasures closes the wallets of erased players, whatever they held at the restored time, and
-// deletes the claims that remain of them. It runs after listUndone, which can open such a wallet.
+// deletes the claims that remain of them. It then adds the lost claims, which can take their place.
+// It runs after listUndone, which can open such a wallet.
 func (r *run) carryErasures(ctx context.Context, blocks *newestBlocks) error {
 	var restored, newest []*wallet.Shard
 	for _, s := range r.shards {
@@ -131,7 +136,8 @@ func (r *run) carryErasures(ctx context.Context, blocks *newestBlocks) error {
 	for _, s := range r.healthy {
 		newest = append(newest, s.newest)
 	}
-	lacking, err := shardsettings.FindErasures(restored, newest, r.erasedElsewhere()...)
+	erased := r.erasedElsewhere()
+	lacking, err := shardsettings.FindErasures(restored, newest, erased...)
 	if err != nil {
 		return err
 	}
@@ -143,7 +149,8 @@ func (r *run) carryErasures(ctx context.Context, blocks *newestBlocks) error {
 	return r.eachShard(ctx, func(_ context.Context, s *shard) error {
 		want := lacking[s.state.Shard]
 		s.AddedErasures += len(want.Claims)
-		ops, err := shardsettings.Missing(s.state.Shard, shardsettings.Settings{Erasures: want}, r.meta())
+		claims := slices.DeleteFunc(r.lostClaims[s.Shard], func(c wallet.Claim) bool { return slices.Contains(erased, c.Wallet) })
+		ops, err := shardsettings.Missing(s.state.Shard, shardsettings.Settings{Erasures: want, Claims: claims}, r.meta())
 		if err != nil {
 			return err
 		}

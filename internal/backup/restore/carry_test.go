@@ -164,7 +164,7 @@ func TestCarry_UnitesTheBlockRecordsOfASuccessor(t *testing.T) {
 		s := shardWith(t, wallet.Version, &wallet.OpenWallet{Operator: "acme", Currency: "EUR", Wallet: id}, &ofPlayer, &ofWallet)
 		s.newest = s.state.Shard
 		blocks := &newestBlocks{players: map[wallet.Hash]*block{}}
-		if err := blocks.add(s.newest, nil, "c"); err != nil {
+		if err := blocks.add(s.newest, "c"); err != nil {
 			t.Fatal(err)
 		}
 		return s, blocks

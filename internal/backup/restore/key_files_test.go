@@ -4,8 +4,6 @@ import (
 	"crypto/sha256"
 	"testing"
 
-	"github.com/edgereel/edgereel/storage"
-	"github.com/edgereel/edgereel/storage/memfs"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -44,17 +42,9 @@ func TestReservePayment_TwiceInAShardWithKeyFiles(t *testing.T) {
 
 func TestCarry_KeepsTheKeyOfABlockInAShardWithKeyFiles(t *testing.T) {
 	id, player, r := wallet.ID{1}, wallet.Hash{1}, testRun()
-	order := &wallet.Block{Meta: wallet.Meta{Reason: "asked for it"}, Lookup: player, Key: "k", Person: "ann", Blocked: wallet.BlockedPlay}
-	journal, err := storage.OpenJournal(storage.JournalConfig{FS: memfs.New(), Dir: "memory", Shard: 1})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = journal.Close() }()
-	if err := journal.Append([]storage.Record{{Seq: 1, Input: wallet.EncodeOp(order)}}); err != nil {
-		t.Fatal(err)
-	}
+	order := &wallet.Block{Meta: wallet.Meta{Reason: "asked for it"}, Lookup: player, Key: "k", Person: "ann", Blocked: wallet.BlockedPlay, Change: &wallet.BlockChange{}}
 	s := shardWithKeyFile(t, id)
-	source := &block{BlockState: wallet.BlockState{Blocked: wallet.BlockedPlay, Tokens: 1, Number: 7, Seq: 1}, journal: journal, reason: "restored"}
+	source := &block{BlockState: wallet.BlockState{Requests: wallet.BlockRequests{order.Request()}, Number: 7}, reason: "restored"}
 	if err := r.carryPlayerBlocks(s, map[wallet.Hash]*block{player: source}); err != nil {
 		t.Fatal(err)
 	}

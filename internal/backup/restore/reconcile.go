@@ -50,12 +50,12 @@ func (r *run) listUndone(ctx context.Context) error {
 	undone := &Undone{Payments: []UndonePayment{}, Grants: []UndoneGrant{}, Rounds: []UndoneRounds{}}
 	err := r.writeCSV(UndoneRoundsFile, roundsHeader, func(out csvtext.Writer) error {
 		for _, s := range r.shards {
-			rounds := newRoundList(s, out)
+			rounds, decisions := newRoundList(s, out), r.newDecisions(s)
 			err := r.scanUndone(ctx, s, func(op wallet.Op, res *wallet.Result) error {
 				if grant, ok := s.undoneGrant(op, res); ok {
 					undone.Grants = append(undone.Grants, grant)
 				}
-				return errors.Join(r.reservePayment(s, op, res), rounds.add(op, res))
+				return errors.Join(r.reservePayment(s, op, res), rounds.add(op, res), decisions.add(op, res))
 			})
 			if err = errors.Join(err, rounds.finish()); err != nil {
 				return fmt.Errorf("shard %d: %w", s.Shard, err)

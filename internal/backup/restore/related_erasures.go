@@ -91,5 +91,5 @@ func (b *block) eraseReasons() {
 	for i := range b.Records {
 		b.Records[i].Reason = ""
 	}
-	b.journal, b.reason = nil, wallet.ErasedReason
+	b.reason = wallet.ErasedReason
 }

@@ -41,6 +41,8 @@ type run struct {
 	read map[string]lineage.Positions
 	// relatedLimits holds the wallets' limits in the related clusters.
 	relatedLimits map[wallet.ID][]wallet.LimitState
+	// lostClaims holds the entries that each shard's directory lacks.
+	lostClaims map[uint32][]wallet.Claim
 	// relatedErasures holds the wallets that each related cluster has erased.
 	relatedErasures map[string][]wallet.ID
 

@@ -1,7 +1,6 @@
 package restore
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/edgereel/edgereel/wallet"
@@ -20,7 +19,7 @@ type UndoneGrant struct {
 	Rounds        uint32   `json:"rounds"`
 	ExpiresAtMS   int64    `json:"expires_at_ms"`
 	MaxWinMinor   int64    `json:"max_win_minor"`
-	RevivedRounds uint32   `json:"revived_rounds"` // the rounds that can be played until the cancellation is repeated
+	RevivedRounds uint32   `json:"revived_rounds"` // always 0, because a restore repeats the cancellations
 	Reason        string   `json:"reason"`
 }
 
@@ -36,10 +35,6 @@ func (s *shard) undoneGrant(op wallet.Op, res *wallet.Result) (UndoneGrant, bool
 	case *wallet.GrantFreeRounds:
 		g.Games, g.StakeMinor, g.Rounds, g.ExpiresAtMS, g.MaxWinMinor = o.Games, o.StakeMinor, o.Rounds, o.ExpiresAtMS, o.MaxWinMinor
 	case *wallet.CancelFreeRounds:
-		restored, _ := s.state.Shard.View(o.Wallet)
-		if i := slices.IndexFunc(restored.Grants, func(v wallet.GrantView) bool { return v.GrantID == o.GrantID }); i >= 0 {
-			g.RevivedRounds = restored.Grants[i].RoundsLeft
-		}
 	default:
 		return UndoneGrant{}, false
 	}

@@ -33,14 +33,21 @@ func (r *run) reservePayment(s *shard, op wallet.Op, res *wallet.Result) error {
 	if sh := s.state.Shard; sh.WithCheck(sh.CheckKeys(op)).Rebooks(op) != nil { // an earlier restore has undone it too
 		return nil
 	}
-	// The money has moved even if the backup has no player for a later wallet.
-	if _, exists := s.state.Shard.WalletBlock(p.Wallet); !exists {
-		s.AddedWallets++
-		if err := r.apply(s, &wallet.OpenWallet{Meta: r.meta(), Operator: p.Operator, Currency: res.Currency, Wallet: p.Wallet}); err != nil {
-			return err
-		}
+	if err := r.openUndoneWallet(s, p.Wallet); err != nil {
+		return err
 	}
 	return r.apply(s, &wallet.UndonePayment{Meta: r.meta(), Payment: p, Epoch: res.Epoch, Seq: res.Seq, TimeMS: res.TimeMS, MovedMinor: amounts.Of(op, res).PaymentMinor})
+}
+
+// openUndoneWallet opens the wallet of an undone operation if that is newer than the restored time.
+// The money has moved even if the backup has no player for it.
+func (r *run) openUndoneWallet(s *shard, id wallet.ID) error {
+	if _, exists := s.state.Shard.WalletBlock(id); exists {
+		return nil
+	}
+	s.AddedWallets++
+	v, _ := s.newest.View(id)
+	return r.apply(s, &wallet.OpenWallet{Meta: r.meta(), Operator: v.Operator, Currency: v.Currency.Code, Wallet: id})
 }
 
 // undonePayments includes those of earlier restores that are still outstanding.

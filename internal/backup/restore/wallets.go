@@ -47,6 +47,9 @@ func (r *run) readClaims(ctx context.Context, blocks map[wallet.Hash]*block) (ma
 			defer mu.Unlock()
 			home := owners[c.Wallet.Slot()]
 			claims[home] = append(claims[home], found)
+			if owner := r.shardByID(home); found.block != nil && owner != nil { // blocks list no requests before ledger version 12
+				found.block.Requests = found.block.Requests.With(owner.undoneBlocks[c.Wallet]...)
+			}
 			return ctx.Err()
 		})
 	})
@@ -97,10 +100,10 @@ func (r *run) carryClaimed(s *shard, c claim) error {
 	if s.Undone > 0 {
 		newest, _ = s.newest.WalletBlock(c.wallet)
 	}
-	want := block{BlockState: newest, journal: s.newestJournal, reason: "ordered before the restore"}
+	want := block{BlockState: newest, reason: "ordered before the restore"}
 	if c.block != nil {
 		if want.BlockState = shardsettings.WalletBlocks(newest, c.block.BlockState); want.Number > newest.Number {
-			want.journal, want.reason = c.block.journal, c.block.reason
+			want.reason = c.block.reason
 		}
 	}
 	return r.setBlock(s, want.ofWallet(c.wallet, have), &want)

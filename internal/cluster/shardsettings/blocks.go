@@ -39,6 +39,16 @@ func WalletBlocks(own, player wallet.BlockState) wallet.BlockState {
 	return merged
 }
 
+// PlayerBlocks returns the blocks that the player directory should have, given its own and those of
+// one of the player's wallets. The wallet's can be newer only after a disaster.
+func PlayerBlocks(own, ofWallet wallet.BlockState) wallet.BlockState {
+	if ofWallet.Number <= own.Number {
+		return own
+	}
+	ofWallet.Tokens = own.Tokens
+	return MergeBlocks(own, ofWallet)
+}
+
 // Directory holds the keys of the player directory.
 type Directory interface {
 	Lookup(operator, player, currency string) [32]byte
@@ -56,13 +66,15 @@ func PlayerOf(keys Directory, c *wallet.Claim) (player wallet.Hash, ok bool) {
 }
 
 func missingBlocks(sh *wallet.Shard, want Settings, meta wallet.Meta) (ops []wallet.Op, _ error) {
+	head := sh.Head()
+	head.Version = max(head.Version, want.Version)
 	for _, player := range slices.SortedFunc(maps.Keys(want.Players), func(a, b wallet.Hash) int { return bytes.Compare(a[:], b[:]) }) {
 		have, err := sh.PlayerBlock(player)
 		if err != nil {
 			return nil, fmt.Errorf("read a player's blocks: %w", err)
 		}
 		if blocks := want.Players[player]; lacksBlocks(have, blocks) {
-			ops = append(ops, setBlocks(sh.Head(), wallet.Block{Meta: meta, Lookup: player}, have, blocks)...)
+			ops = append(ops, setBlocks(head, wallet.Block{Meta: meta, Lookup: player}, have, blocks)...)
 		}
 	}
 	for _, id := range slices.SortedFunc(maps.Keys(want.Wallets), func(a, b wallet.ID) int { return bytes.Compare(a[:], b[:]) }) {
@@ -74,7 +86,7 @@ func missingBlocks(sh *wallet.Shard, want Settings, meta wallet.Meta) (ops []wal
 		if !exists {
 			ops = append(ops, &wallet.OpenWallet{Meta: meta, Operator: w.Operator, Currency: w.Currency, Wallet: id})
 		}
-		ops = append(ops, setBlocks(sh.Head(), wallet.Block{Meta: meta, Wallet: id}, have, w.BlockState)...)
+		ops = append(ops, setBlocks(head, wallet.Block{Meta: meta, Wallet: id}, have, w.BlockState)...)
 	}
 	return ops, nil
 }
@@ -104,7 +116,8 @@ func setBlocks(head wallet.Head, op wallet.Block, have, want wallet.BlockState) 
 		add()
 	}
 	op.Blocked = want.Blocked
-	if len(have.Records)+len(want.Records) != 0 {
+	op.Requests = want.Requests
+	if op.FitVersion(head.Version); len(have.Records)+len(want.Records)+len(op.Requests) != 0 {
 		op.Copy = new(want.All(wallet.BlockOrigin{Reason: op.Reason, Person: op.Person}))
 		op.Blocked = op.Copy.Blocked(head.TimeMS)
 	}

@@ -103,9 +103,9 @@ func TestEveryFieldOfAShardIsClassified(t *testing.T) {
 			`cluster number epoch epochs keptCluster seq chain nowMS anchorMS anchorBy setBackMS resumedMS guessed steps accounts books cash cashOrder expired checkpoints tallies pots claims readings demo
 			openRounds stateBytes stateBytesOf pins pinnedBy packedState applying work pack scratch slot fresh reading proposer sinceMS keysAdded`,
 		},
-		packed.Type:                          {"persons", "generations names wallets cashKeys keyFiles keyOrigins offloadedKeys keyCheck unlinked undone inRound inOutbox cashSinceMS"},
+		packed.Type:                          {"persons", "generations names wallets cashKeys keyFiles keyOrigins offloadedKeys keyCheck unlinked undone outstandingIndex claimCopies inRound inOutbox cashSinceMS"},
 		games.Type.Elem().Elem():             {"release halted", ""},
-		reflect.TypeFor[wallet.BlockState](): {"Blocked Records Tokens Number", "Seq"},
+		reflect.TypeFor[wallet.BlockState](): {"Blocked Records Requests Tokens Number", "Seq"},
 	} {
 		for field := range of.Fields() {
 			if !slices.Contains(strings.Fields(known.settings+" "+known.others), field.Name) {

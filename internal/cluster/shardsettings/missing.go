@@ -39,6 +39,7 @@ func Missing(sh *wallet.Shard, want Settings, meta wallet.Meta) ([]wallet.Op, er
 		}
 	}
 	ops = append(ops, missingErasures(sh, want.Erasures, meta)...)
+	ops = append(ops, missingClaims(sh, want.Claims, meta)...)
 	blocks, err := missingBlocks(sh, want, meta)
 	return append(ops, blocks...), err
 }

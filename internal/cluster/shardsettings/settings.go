@@ -27,6 +27,8 @@ type Settings struct {
 	Wallets map[wallet.ID]Wallet
 	// Erasures concerns the shard's own wallets and claims.
 	Erasures Erasures
+	// Claims holds entries of the shard's part of the player directory.
+	Claims []wallet.Claim
 }
 
 // Game is the state of one game.
@@ -67,9 +69,9 @@ func gamesOf(sh *wallet.Shard, keep func(game string) bool) map[string]Game {
 	return games
 }
 
-// Merge combines the settings of several shards of one ledger, except for their Wallets and
-// Erasures. The newer value wins. If nothing says which value is newer, the stricter one wins, so a game that
-// any shard has halted is halted. Among equals, the earlier argument wins.
+// Merge combines the settings of several shards of one ledger, except for their Wallets, Erasures
+// and Claims. The newer value wins. If nothing says which value is newer, the stricter one wins, so a
+// game that any shard has halted is halted. Among equals, the earlier argument wins.
 func Merge(all ...Settings) Settings {
 	m := Settings{Operators: map[string]*wallet.Operator{}, Games: map[string]Game{}, Players: map[wallet.Hash]wallet.BlockState{}}
 	for _, s := range all {

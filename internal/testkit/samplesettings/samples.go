@@ -153,7 +153,7 @@ func readQuarantined(game string) func(*wallet.Shard) any {
 
 func block() *wallet.Block {
 	const actions = wallet.BlockedPlay | wallet.BlockedDeposit
-	return &wallet.Block{Meta: meta, Lookup: wallet.Hash{1}, Key: "k", Person: "ann", Blocked: actions, Number: 5, Copy: &wallet.BlockRecords{{
+	return &wallet.Block{Meta: meta, Lookup: wallet.Hash{1}, Key: "k", Person: "ann", Blocked: actions, Number: 5, Requests: wallet.BlockRequests{9}, Copy: &wallet.BlockRecords{{
 		BlockOrigin: wallet.BlockOrigin{Reason: "asked for it", Person: "ann", TimeMS: 7},
 		ID:          "self", Blocked: actions, UntilMS: 4_000_000_000_000, SelfExclusion: true, NeedsID: true, Expires: true,
 	}}}

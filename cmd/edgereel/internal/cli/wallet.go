@@ -53,8 +53,10 @@ type walletReport struct {
 	Wallet       string `json:"wallet"`
 	Currency     string `json:"currency"`
 	Exponent     uint32 `json:"exponent"`      // the number of digits after the decimal point
-	BalanceMinor int64  `json:"balance_minor"` // the amount available to stake
+	BalanceMinor int64  `json:"balance_minor"` // the amount available to stake, before any reservation
 	HeldMinor    int64  `json:"held_minor"`    // the amount held by open rounds
+	// ReservedMinor is the sum of the debits that a restore has undone. It is absent if there are none.
+	ReservedMinor int64 `json:"reserved_minor,omitempty"`
 	// DebtMinor is the amount that a chargeback could not recover because it was
 	// already spent. Incoming money repays it first.
 	DebtMinor int64           `json:"debt_minor"`
@@ -143,7 +145,7 @@ func lastRound(ctx context.Context, o *client.Operator, wallet string) string {
 func newWalletReport(found *edgereelv1.OperatorGetWalletResponse) walletReport {
 	w, p := found.GetWallet(), found.GetPosition()
 	r := walletReport{
-		Schema: 1, Wallet: w.GetWallet(), Currency: w.GetCurrency(), Exponent: w.GetExponent(), BalanceMinor: w.GetBalanceMinor(),
+		Schema: 1, Wallet: w.GetWallet(), Currency: w.GetCurrency(), Exponent: w.GetExponent(), BalanceMinor: w.GetBalanceMinor(), ReservedMinor: w.GetReservedMinor(),
 		HeldMinor: w.GetHeldMinor(), DebtMinor: w.GetDebtMinor(), WalletSeq: w.GetWalletSeq(), Shard: p.GetShard(), Epoch: p.GetEpoch(), ShardSeq: p.GetShardSeq(),
 		ShardHash: p.GetShardHash(), Node: p.GetNode(), Stale: found.GetStale(), Sessions: []sessionReport{}, Blocked: newBlockReport(found.GetBlock()),
 		CarryFraction: w.GetCarryFraction(), Seamless: w.GetSeamless(),
@@ -175,6 +177,9 @@ func (r *walletReport) print(out io.Writer) error {
 	fmt.Fprintf(table, "held\t%s\n", amount(r.HeldMinor, r.Exponent, r.Currency))
 	if r.CarryFraction != 0 {
 		fmt.Fprintf(table, "carry\t%s of a minor unit\n", studio.AmountText(0, r.CarryFraction))
+	}
+	if r.ReservedMinor != 0 {
+		fmt.Fprintf(table, "reserved\t%s, for payments that a restore has undone\n", amount(r.ReservedMinor, r.Exponent, r.Currency))
 	}
 	if r.DebtMinor != 0 {
 		fmt.Fprintf(table, "debt\t%s\n", amount(r.DebtMinor, r.Exponent, r.Currency))

@@ -2,6 +2,7 @@ package drill_test
 
 import (
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -162,7 +163,7 @@ func (d undoneDay) checkLists(t *testing.T, r restored) {
 	for _, row := range r.rows(t, restore.UndoneGrantsFile) {
 		grants = append(grants, strings.Join(slices.Concat(row[1:4], row[6:9], row[11:12]), ","))
 	}
-	if !slices.Equal(grants, []string{"acme,cancel_free_rounds,abused,,0,0,5", "acme,grant_free_rounds,later,comet-spins,100,5,0"}) || len(r.Undone.Grants) != 2 {
+	if !slices.Equal(grants, []string{"acme,cancel_free_rounds,abused,,0,0,0", "acme,grant_free_rounds,later,comet-spins,100,5,0"}) || len(r.Undone.Grants) != 2 {
 		t.Errorf("the undone grants are %q", grants)
 	}
 	if len(r.Undone.Payments) != 7 || len(r.rows(t, restore.UndoneCashFile)) != 7 {
@@ -170,11 +171,26 @@ func (d undoneDay) checkLists(t *testing.T, r restored) {
 	}
 }
 
+// awaitOutstanding waits until doctor says exactly this about the brand's payments.
+func (c *cluster) awaitOutstanding(want string) {
+	c.t.Helper()
+	patience.Until(c.t, "doctor to report "+want, func() bool {
+		var out strings.Builder
+		cli.Main(loopback.Context(c.t), []string{"doctor", "--cluster", c.file}, strings.NewReader(""), &out, io.Discard)
+		return strings.Contains(out.String(), "lose now") && strings.Contains(out.String(), want) && strings.Contains(out.String(), "payments of acme") == (want != "")
+	})
+}
+
 // testRebook restores again in the middle of the work.
 func testRebook(t *testing.T, d undoneDay) {
 	first, late, winner := d.restore(t, "prod-2", "--time", d.before), d.wallets[anna], d.wallets[boris]
 	d.checkLists(t, first)
 	c := startCluster(t, first.dir)
+	c.wantFailure(cli.ExitFailed, "is reserved", "wallet", "withdraw", winner, "--transaction=again", "--amount=1", "--reason=test", "--approver=ben")
+	if w := c.show(winner).GetWallet(); w.GetReservedMinor() != -first.Undone.Payments[0].AmountMinor || len(w.GetFreeRounds()) != 0 {
+		t.Errorf("the payout must be reserved, and the grant cancelled: %v", w)
+	}
+	c.awaitOutstanding("undone payments (7)")
 	c.rebook(first.Undone.Payments[0])
 	before := c.divideTime(winner)
 	c.rebook(first.Undone.Payments[1])
@@ -206,6 +222,7 @@ func testRebook(t *testing.T, d undoneDay) {
 	if log := c.run("cluster", "audit-log", "--operator", "acme", "--action", "Correct", "--json"); !strings.Contains(log, "undone-rounds") {
 		t.Errorf("the audit log lacks the correction: %s", log)
 	}
+	c.awaitOutstanding("")
 	c.run("ledger", "verify")
 
 	live := playWholeRound(t, c.sitDown(carla, c.funded(carla))).GetRound()

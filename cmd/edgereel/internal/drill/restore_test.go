@@ -191,9 +191,8 @@ func testShardEndsEarlier(t *testing.T, l lost) {
 	}
 	check(t, d.writer(t).PutHead(t.Context(), 1, l.early))
 	r := d.restore(t, "prod-2")
-	unclaimed := r.rows(t, restore.UnclaimedFile)
-	if len(unclaimed) == 0 || r.Restored.Shards[0].AddedWallets == 0 {
-		t.Fatalf("want wallets without claims and claims without wallets: %+v", r.Restored)
+	if len(r.rows(t, restore.UnclaimedFile)) != 0 || r.Restored.Shards[0].AddedWallets == 0 {
+		t.Fatalf("want claims without wallets, and no wallet without a claim: %+v", r.Restored)
 	}
 	c := startCluster(t, r.dir)
 	c.wantExcluded(anna, l.wallets[anna])
@@ -202,9 +201,8 @@ func testShardEndsEarlier(t *testing.T, l lost) {
 		player := fmt.Sprint("late-player-", i)
 		old, err := c.GetWallet(t.Context(), l.wallets[player], false)
 		found := c.open(player, "eu") == l.wallets[player]
-		listed := slices.ContainsFunc(unclaimed, func(row []string) bool { return row[1] == l.wallets[player] })
-		if found && err != nil || listed != (!found && err == nil) || old.GetBlock().GetPlay() != listed || old.GetBlock().GetWithdrawals() {
-			t.Errorf("%s: found by name %t, listed %t, old wallet %v, %v", player, found, listed, old, err)
+		if found != (err == nil) || old.GetBlock() != nil {
+			t.Errorf("%s: found by name %t, old wallet %v, %v", player, found, old, err)
 		}
 	}
 	c.run("ledger", "verify")

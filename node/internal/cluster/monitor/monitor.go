@@ -116,9 +116,11 @@ func (m *Monitor) UpdateMetrics() (loadPercent uint32, noLeader []uint32) {
 		}
 		m.Metrics.ShardHealth(id, verdict)
 		var budgets map[string]wallet.StateBudget
-		r.Group.View(func(sh *wallet.Shard) { budgets = sh.StateBudgets() })
+		var outstanding map[string]wallet.Outstanding
+		r.Group.View(func(sh *wallet.Shard) { budgets, outstanding = sh.StateBudgets(), sh.Outstanding() })
 		for operator, b := range budgets {
 			m.Metrics.StateBudget(id, operator, b.UsedBytes, b.LimitBytes)
+			m.Metrics.Outstanding(id, operator, outstanding[operator].UndonePayments, outstanding[operator].FrozenRounds)
 		}
 		waiting := r.Group.Waiting()
 		m.Metrics.Queue(id, waiting)

@@ -32,7 +32,12 @@ func (cfg *Config) shareSettings(ctx context.Context, dir string, shards map[uin
 		}
 	}
 	merged := shardsettings.Merge(all...)
-	wallets, missing, err := cfg.blockedWallets(dir, shards, merged.Players, trust)
+	founders, owners, err := cfg.slotOwners(dir)
+	if err != nil {
+		return nil, err
+	}
+	lost := shardsettings.LostClaims(shards, founders)
+	wallets, missing, err := cfg.blockedWallets(shards, owners, lost, merged.Players, trust)
 	if err != nil {
 		return nil, err
 	}
@@ -51,7 +56,7 @@ func (cfg *Config) shareSettings(ctx context.Context, dir string, shards map[uin
 			continue
 		}
 		want := merged.For(shardsettings.Of(sh))
-		want.Wallets, want.Erasures = wallets[source.Group], erasures[sh]
+		want.Wallets, want.Erasures, want.Claims = wallets[source.Group], erasures[sh], lost[source.Group]
 		ops, err := shardsettings.Missing(sh, want, meta)
 		if err == nil && len(ops) > 0 {
 			err = cfg.supply(ctx, dir, source, want, meta)
@@ -63,12 +68,34 @@ func (cfg *Config) shareSettings(ctx context.Context, dir string, shards map[uin
 	return missing, nil
 }
 
-// blockedWallets returns the blocks that the wallets of the given players should have, by shard.
+// blockedWallets adds to players the blocks that only their wallets have. It returns the blocks that
+// the wallets should have, by shard.
 func (cfg *Config) blockedWallets(
-	dir string, shards map[uint32]*wallet.Shard, players map[wallet.Hash]wallet.BlockState, trust *registry.Trust,
+	shards map[uint32]*wallet.Shard, owners []uint32, lost map[uint32][]wallet.Claim, players map[wallet.Hash]wallet.BlockState, trust *registry.Trust,
 ) (wallets map[uint32]map[wallet.ID]shardsettings.Wallet, missing []string, err error) {
-	if len(players) == 0 {
-		return nil, nil, nil
+	ofWallet := func(c *wallet.Claim) (own wallet.BlockState) {
+		if home := shards[owners[c.Wallet.Slot()]]; home != nil {
+			own, _ = home.WalletBlock(c.Wallet)
+		}
+		return own
+	}
+	eachClaim := func(visit func(*wallet.Claim)) (err error) {
+		for id, sh := range shards {
+			for i := range lost[id] {
+				visit(&lost[id][i])
+			}
+			err = errors.Join(err, sh.ScanClaims(func(c wallet.Claim) error { visit(&c); return nil }))
+		}
+		return err
+	}
+	var everBlocked []*wallet.Claim
+	err = eachClaim(func(c *wallet.Claim) {
+		if ofWallet(c).Number != 0 {
+			everBlocked = append(everBlocked, c)
+		}
+	})
+	if err != nil || len(players)+len(everBlocked) == 0 {
+		return nil, nil, err
 	}
 	const lacking = "the directory keys that connect blocked players with their wallets"
 	keys, err := cfg.openKeys(cfg.Node.Data, trust)
@@ -80,49 +107,44 @@ func (cfg *Config) blockedWallets(
 	if directory == nil {
 		return nil, []string{lacking}, nil
 	}
-	owners, err := cfg.walletOwners(dir)
-	if err != nil {
-		return nil, nil, err
+	for _, c := range everBlocked {
+		if player, ok := shardsettings.PlayerOf(directory, c); ok {
+			players[player] = shardsettings.PlayerBlocks(players[player], ofWallet(c))
+		}
 	}
 	wallets = map[uint32]map[wallet.ID]shardsettings.Wallet{}
 	for id := range shards {
 		wallets[id] = map[wallet.ID]shardsettings.Wallet{}
 	}
-	for _, sh := range shards {
-		err := sh.ScanClaims(func(c wallet.Claim) error {
-			player, ok := shardsettings.PlayerOf(directory, &c)
-			if !ok {
-				missing = []string{lacking}
-			}
-			home := owners[c.Wallet.Slot()]
-			if blocks, known := players[player]; known && shards[home] != nil {
-				own, _ := shards[home].WalletBlock(c.Wallet)
-				wallets[home][c.Wallet] = shardsettings.Wallet{BlockState: shardsettings.WalletBlocks(own, blocks), Operator: c.Operator, Currency: c.Currency}
-			}
-			return nil
-		})
-		if err != nil {
-			return nil, nil, err
+	err = eachClaim(func(c *wallet.Claim) {
+		player, ok := shardsettings.PlayerOf(directory, c)
+		if !ok {
+			missing = []string{lacking}
 		}
-	}
-	return wallets, missing, nil
+		home := owners[c.Wallet.Slot()]
+		if blocks, known := players[player]; known && shards[home] != nil {
+			wallets[home][c.Wallet] = shardsettings.Wallet{BlockState: shardsettings.WalletBlocks(ofWallet(c), blocks), Operator: c.Operator, Currency: c.Currency}
+		}
+	})
+	return wallets, missing, err
 }
 
-// walletOwners returns the shard that stores the wallets of each slot. It uses the founding
-// shards that the data directory has recorded, because the configuration may omit a lost one.
-func (cfg *Config) walletOwners(dir string) ([]uint32, error) {
+// slotOwners returns the founding shard of each slot, and the shard that stores its wallets. It uses
+// the founding shards that the data directory has recorded, because the configuration may omit a lost one.
+func (cfg *Config) slotOwners(dir string) (founders, owners []uint32, _ error) {
 	founding, err := datadir.FoundingShards(&cfg.Node)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	recorded, err := placement.ReadCache(dir)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	if recorded == nil {
-		return placement.WalletOwners(founding, nil)
+	if founders, err = placement.WalletOwners(founding, nil); err != nil || recorded == nil {
+		return founders, founders, err
 	}
-	return placement.WalletOwners(founding, recorded.Serving())
+	owners, err = placement.WalletOwners(founding, recorded.Serving())
+	return founders, owners, err
 }
 
 // supply starts one shard of the new cluster and commits the settings that it lacks.

@@ -140,6 +140,7 @@ export interface Wallet {
   readonly limits: PlayerLimit[];
   readonly carryFraction: bigint;
   readonly seamless: boolean;
+  readonly reservedMinor: bigint;
 }
 
 export interface Position {
@@ -609,6 +610,7 @@ export const fields: Record<string, Record<string, string>> = {
     limits: "PlayerLimit[]",
     carryFraction: "bigint",
     seamless: "boolean",
+    reservedMinor: "bigint",
   },
   Position: {
     shard: "number",

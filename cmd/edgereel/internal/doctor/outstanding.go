@@ -1,0 +1,42 @@
+package doctor
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+)
+
+// outstanding reports what each brand has yet to do after a restore or an incident.
+func (c *cluster) outstanding() {
+	undone, frozen := c.countByBrand("edgereel_undone_payments"), c.countByBrand("edgereel_frozen_rounds")
+	for _, brand := range slices.Sorted(maps.Keys(undone)) {
+		c.warn("payments of "+brand, fmt.Sprintf("a restore has undone payments (%d); what they took out of a wallet is reserved", undone[brand]),
+			"cancel any mistaken one with `edgereel wallet reverse`; then have the casino repeat its calls, or run `edgereel wallet rebook undone-cash.csv` with the restore's file and a token of "+brand)
+	}
+	for _, brand := range slices.Sorted(maps.Keys(frozen)) {
+		c.warn("rounds of "+brand, fmt.Sprintf("frozen rounds (%d) keep their players out of those games", frozen[brand]),
+			"with a token of "+brand+", run `edgereel round list`; two people then run `edgereel round resolve ROUND --as refund --reason TEXT`")
+	}
+}
+
+// countByBrand sums a gauge over the shards, and omits the brands with 0. Of a shard's replicas, the
+// one with the most counts, so that one which is still replaying its log hides nothing.
+func (c *cluster) countByBrand(metric string) map[string]int {
+	type series struct{ brand, shard string }
+	most, sums := map[series]int{}, map[string]int{}
+	for _, n := range c.nodes {
+		if n.Metrics == nil {
+			continue
+		}
+		for _, m := range n.Metrics.after[metric].GetMetric() {
+			key := series{labelOf(m, "operator"), labelOf(m, "shard")}
+			most[key] = max(most[key], int(m.GetGauge().GetValue()))
+		}
+	}
+	for key, count := range most {
+		if count > 0 {
+			sums[key.brand] += count
+		}
+	}
+	return sums
+}
