@@ -27,6 +27,11 @@ func (t Tree) AreaOf(cluster string, shard uint32) (newest AreaTakeover) {
 	return newest
 }
 
+// IsAreaEpoch reports whether the takeover of one of a cluster's areas began an epoch.
+func (t Tree) IsAreaEpoch(cluster string, epoch uint32) bool {
+	return slices.ContainsFunc(t.areas, func(a AreaTakeover) bool { return a.Cluster == cluster && a.Epoch == epoch })
+}
+
 // AreaEpoch returns the highest epoch of the takeovers of a cluster's areas, or 0 if there was none.
 func (t Tree) AreaEpoch(cluster string) (epoch uint32) {
 	for _, a := range t.areas {

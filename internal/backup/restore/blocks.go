@@ -76,7 +76,7 @@ func (r *run) newestBlocks(ctx context.Context) (*newestBlocks, error) {
 
 // readRelated adds the protections in another cluster's shard to blocks and limits.
 func (r *run) readRelated(ctx context.Context, from *source, id uint32, blocks *newestBlocks, limits *foreignLimits) error {
-	state, err := r.loadShard(ctx, from, id, nil, 0)
+	state, err := r.loadRelated(ctx, from, id)
 	if err != nil {
 		return err
 	}

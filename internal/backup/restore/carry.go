@@ -67,7 +67,7 @@ func (r *run) startEpoch(ctx context.Context, blocks *newestBlocks) error {
 	}
 	merged := shardsettings.Merge(all...)
 	merged.Version = max(merged.Version, blocks.version, wallet.VersionOf(&wallet.UndonePayment{}))
-	if slices.ContainsFunc(r.shards, func(s *shard) bool { return s.Undone > 0 }) {
+	if slices.ContainsFunc(r.shards, func(s *shard) bool { return s.Undone > 0 || len(s.relatedPayments) > 0 }) {
 		// Undone debits must be reserved before the cluster serves, also if it holds an upgrade.
 		merged.Version = max(merged.Version, wallet.VersionOf(&wallet.SetLimits{Undone: true}))
 	}

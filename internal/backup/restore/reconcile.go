@@ -57,7 +57,7 @@ func (r *run) listUndone(ctx context.Context) error {
 				}
 				return errors.Join(r.reservePayment(s, op, res), rounds.add(op, res), decisions.add(op, res))
 			})
-			if err = errors.Join(err, rounds.finish()); err != nil {
+			if err = errors.Join(err, rounds.finish(), r.reserveRelatedPayments(s)); err != nil {
 				return fmt.Errorf("shard %d: %w", s.Shard, err)
 			}
 			undone.Payments, undone.Rounds = append(undone.Payments, s.undonePayments()...), append(undone.Rounds, rounds.totals...)
@@ -74,19 +74,11 @@ func (r *run) listUndone(ctx context.Context) error {
 
 // scanUndone visits a shard's operations after the restored position.
 func (r *run) scanUndone(ctx context.Context, s *shard, visit func(wallet.Op, *wallet.Result) error) error {
-	decode := func(record storage.Record) error {
-		op, opErr := wallet.DecodeOp(record.Input)
-		res, resErr := wallet.DecodeResult(record.Result)
-		if err := errors.Join(opErr, resErr, ctx.Err()); err != nil {
-			return err
-		}
-		return visit(op, res)
-	}
 	// Scan each segment separately, so that a missing one hides no others.
 	for done, last := s.ShardSeq, s.ShardSeq+s.Undone; done < last; {
 		records := r.newest.segmentRecords()
 		end := min(done-done%records+records, last)
-		err := s.newestJournal.Scan(done+1, end, decode)
+		err := s.newestJournal.Scan(done+1, end, decoded(ctx, visit))
 		if isAbsent(err) {
 			err = r.tolerate(fmt.Errorf("%w, so %s and the other lists are incomplete", missingSegments(s.Shard, done+1, end), UndoneCashFile))
 		}
@@ -96,6 +88,18 @@ func (r *run) scanUndone(ctx context.Context, s *shard, visit func(wallet.Op, *w
 		done = end
 	}
 	return nil
+}
+
+// decoded adapts visit to a scan of a journal.
+func decoded(ctx context.Context, visit func(wallet.Op, *wallet.Result) error) func(storage.Record) error {
+	return func(record storage.Record) error {
+		op, opErr := wallet.DecodeOp(record.Input)
+		res, resErr := wallet.DecodeResult(record.Result)
+		if err := errors.Join(opErr, resErr, ctx.Err()); err != nil {
+			return err
+		}
+		return visit(op, res)
+	}
 }
 
 // cells formats a row, and escapes its strings.

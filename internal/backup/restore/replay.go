@@ -23,7 +23,7 @@ const registryName = "registry"
 var errReachedTime = errors.New("reached the requested time")
 
 // loadShard replays a shard of a source. If journal is not nil, it receives the records
-// from fromSeq on.
+// from fromSeq on, or only the unsealed ones if fromSeq is 0.
 func (r *run) loadShard(ctx context.Context, from *source, id uint32, journal *storage.Journal, fromSeq uint64) (state *consensus.Offline, err error) {
 	if _, found := from.chains[id]; !found {
 		return r.emptyShard(from, id, journal)
@@ -32,7 +32,7 @@ func (r *run) loadShard(ctx context.Context, from *source, id uint32, journal *s
 		state, err = consensus.OpenOffline(content, journal)
 		return err
 	})
-	if err == nil && journal != nil {
+	if err == nil && journal != nil && fromSeq != 0 {
 		err = r.installSegments(ctx, id, journal, fromSeq, chain.Snapshot.SealedSeq)
 	}
 	if err != nil {

@@ -26,6 +26,8 @@ type shard struct {
 	newestJournal *storage.Journal
 
 	checkedPlayers int
+	// relatedPayments holds the payments that related clusters have booked in this shard.
+	relatedPayments []booking
 	// undoneBlocks holds the undone blocks and unblocks of each wallet.
 	undoneBlocks map[wallet.ID]wallet.BlockRequests
 	// endedEpoch is the epoch of ShardSeq, in the restore of an area.

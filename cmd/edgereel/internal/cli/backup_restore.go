@@ -286,7 +286,7 @@ func (b *backupRestore) printOutline(out io.Writer, job *restore.Job, plan provi
 // printRole explains what the restore means for other clusters.
 func (b *backupRestore) printRole(out io.Writer, o restore.Outline, replaces []string) {
 	for _, cluster := range o.Related {
-		fmt.Fprintf(out, "Cluster %s has operations that this backup lacks. Only its player blocks and limits are restored, and a successor's erasures.\n", cluster)
+		fmt.Fprintf(out, "Cluster %s has operations that this backup lacks. Its player blocks and limits are restored, and a successor's erasures. Its payments count as undone.\n", cluster)
 	}
 	switch {
 	case b.As == nil:

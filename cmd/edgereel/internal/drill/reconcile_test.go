@@ -39,7 +39,7 @@ func TestReconcile(t *testing.T) {
 	t.Parallel()
 	original := undoneDay{lost: newTarget(t), watched: t.TempDir()}
 	lostAt := simulatePast(t, func(t *testing.T) { original = playUndoneDay(t, original) })
-	for name, test := range map[string]func(*testing.T, undoneDay){"Rebook": testRebook, "RebookFile": testRebookFile, "SeedsOfACopy": testSeedsOfACopy, "SeedsAfterTakeover": testSeedsAfterTakeover} {
+	for name, test := range map[string]func(*testing.T, undoneDay){"Rebook": testRebook, "RebookFile": testRebookFile, "PaymentsOfASuccessor": testPaymentsOfASuccessor, "SeedsOfACopy": testSeedsOfACopy, "SeedsAfterTakeover": testSeedsAfterTakeover} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			d := original
@@ -232,6 +232,33 @@ func testRebook(t *testing.T, d undoneDay) {
 	if c.seedOf(live) != "" {
 		t.Error("the seed of a live session is revealed")
 	}
+}
+
+// The first restore has gone back too far, and has served before the same backup is restored again.
+func testPaymentsOfASuccessor(t *testing.T, d undoneDay) {
+	first, late := d.restore(t, "prod-2", "--time", d.before), d.wallets[anna]
+	c := startCluster(t, first.dir)
+	c.run("wallet", "rebook", filepath.Join(first.dir, restore.UndoneCashFile))
+	c.walletCommand("correct %s --transaction=refund --amount=-47000 --approver=ben", late)
+	for i := range 3 * segmentRecords { // the payment is in a sealed segment
+		c.deposit(c.open(carla, "eu"), fmt.Sprint(i), 1)
+	}
+	c.run("backup", "now")
+	c.stop()
+
+	second := d.restore(t, "prod-3", "--cluster-id", "prod")
+	if list := second.Undone.Payments; len(list) != 1 || list[0].TransactionID != "refund" || list[0].Epoch != first.Restored.Epoch || len(second.Backup.Unread) != 0 {
+		t.Fatalf("the undone payments are %+v, and %q is unread", list, second.Backup.Unread)
+	}
+	c = startCluster(t, second.dir)
+	if w := c.show(late).GetWallet(); w.GetBalanceMinor() != 47_660 || w.GetReservedMinor() != 47_000 {
+		t.Errorf("the successor's payout must be reserved: %v", w)
+	}
+	c.run("wallet", "rebook", filepath.Join(second.dir, restore.UndoneCashFile))
+	if w := c.show(late).GetWallet(); w.GetBalanceMinor() != 660 || w.GetReservedMinor() != 0 {
+		t.Errorf("after the payout is repeated: %v", w)
+	}
+	c.run("ledger", "verify")
 }
 
 func testRebookFile(t *testing.T, d undoneDay) {
