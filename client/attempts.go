@@ -57,7 +57,7 @@ func newEvents() any { return &events{ended: make(chan *flight), timer: time.New
 // wins, which is safe because an idempotency key has the same result on every node. Only the
 // caller's goroutine uses it.
 type retrier struct {
-	*handle
+	*route
 	*events
 	op      operation
 	p       *progress
@@ -71,11 +71,11 @@ type retrier struct {
 }
 
 // attempts sends a request until its outcome is known or ctx is done.
-func (h *handle) attempts(ctx context.Context, op operation, p *progress) (proto.Message, *Error) {
+func attempts(ctx context.Context, way *route, op operation, p *progress) (proto.Message, *Error) {
 	if ctx.Err() != nil {
 		return nil, p.giveUp(ctx, op)
 	}
-	r := retrier{handle: h, op: op, p: p, events: h.c.events.Get().(*events), width: 1}
+	r := retrier{route: way, op: op, p: p, events: way.c.events.Get().(*events), width: 1}
 	defer r.release()
 	p.inFlight = r.flights[:0]
 	r.start(ctx)
@@ -149,7 +149,7 @@ func (r *retrier) start(ctx context.Context) {
 		}
 	}
 	c, send, ended := r.c, r.op.send, r.ended
-	f.token, f.isPlayer = r.token, r.isPlayer
+	f.token, f.isPlayer = r.currentToken(), r.isPlayer
 	go func() {
 		f.response, f.failed = c.send(limited, f.at, &f.attempt, send, &f.stats)
 		ended <- f

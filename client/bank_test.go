@@ -3,7 +3,6 @@ package client_test
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -232,6 +231,15 @@ func (n *branch) Deposit(ctx context.Context, request *edgereelv1.DepositRequest
 	return as[*edgereelv1.CashResponse](response, err)
 }
 
+func (n *branch) Withdraw(ctx context.Context, request *edgereelv1.WithdrawRequest) (*edgereelv1.CashResponse, error) {
+	response, err := n.bank.serve(ctx, n.node, "withdraw", request.GetTransactionId(), request, func() proto.Message {
+		n.bank.balance -= request.GetAmountMinor()
+		n.bank.seq++
+		return &edgereelv1.CashResponse{BalanceMinor: n.bank.balance, Position: n.position()}
+	})
+	return as[*edgereelv1.CashResponse](response, err)
+}
+
 func (n *branch) ReadJournal(_ context.Context, request *edgereelv1.ReadJournalRequest, stream edgereelv1connect.AuditServiceReadJournalServerStream) error {
 	for seq := request.GetFromSeq(); seq <= request.GetToSeq(); seq++ {
 		err := stream.Send(&edgereelv1.ReadJournalResponse{Entries: []*edgereelv1.JournalEntry{{ShardSeq: seq, Leaf: []byte(n.node)}}})
@@ -268,8 +276,11 @@ func (n *branch) serve() (*connect.Server, http.Handler) {
 // operatorBranch keeps the two GetWallet procedures apart.
 type operatorBranch struct{ *branch }
 
-func (n operatorBranch) GetWallet(context.Context, *edgereelv1.OperatorGetWalletRequest) (*edgereelv1.OperatorGetWalletResponse, error) {
-	return nil, errors.New("not scripted")
+func (n operatorBranch) GetWallet(ctx context.Context, request *edgereelv1.OperatorGetWalletRequest) (*edgereelv1.OperatorGetWalletResponse, error) {
+	response, err := n.bank.serve(ctx, n.node, "read", request.GetWallet(), request, func() proto.Message {
+		return &edgereelv1.OperatorGetWalletResponse{Wallet: &edgereelv1.Wallet{Wallet: request.GetWallet()}}
+	})
+	return as[*edgereelv1.OperatorGetWalletResponse](response, err)
 }
 
 func (n operatorBranch) SetOperator(ctx context.Context, request *edgereelv1.SetOperatorRequest) (*edgereelv1.SetOperatorResponse, error) {

@@ -64,28 +64,6 @@ func AfterUnknown(ctx context.Context) context.Context {
 	return context.WithValue(ctx, repeatKey{}, true)
 }
 
-// handle holds one caller's access token and routing state. It is not safe for
-// concurrent use.
-type handle struct {
-	c        *Client
-	token    string
-	isPlayer bool
-	// at is the node in use, nil before the first call.
-	at *node
-	// served is the node that completed the last call.
-	served *node
-	// leads is the shard leader that committed the last operation, or nil if unknown.
-	leads *node
-	// detour is nil unless the caller has been directed to another area.
-	detour *detour
-	// inRound keeps the caller on its node while a game round is open, unless the node
-	// fails.
-	inRound bool
-	hedges  hedgeBudget
-	stats   Stats
-	lastAck time.Time
-}
-
 // operation holds the parameters that all attempts of a call share.
 type operation struct {
 	kind    string
@@ -180,10 +158,11 @@ func (h *handle) run(ctx context.Context, op operation) (proto.Message, error) {
 	ctx, cancel := op.withTimeout(ctx, max(h.c.cfg.Budget, op.timeout))
 	defer cancel()
 	h.c.wake(began)
-	h.settle(op)
+	r := h.newRoute()
+	r.settle(op)
 	p := &progress{uncertain: ctx.Value(repeatKey{}) != nil, began: began, since: began}
-	response, failed := h.attempts(ctx, op, p)
-	h.finish(op, p, began, response, failed)
+	response, failed := attempts(ctx, r, op, p)
+	r.finish(op, p, began, response, failed)
 	if failed != nil {
 		return nil, failed
 	}
@@ -191,7 +170,7 @@ func (h *handle) run(ctx context.Context, op operation) (proto.Message, error) {
 }
 
 // resolve handles the failure in p.last. It returns nil twice if the call should be retried.
-func (h *handle) resolve(ctx context.Context, op operation, p *progress) (proto.Message, *Error) {
+func (r *route) resolve(ctx context.Context, op operation, p *progress) (proto.Message, *Error) {
 	if isForgotten(p.last.detail.GetCode()) && p.last.effect == Unknown {
 		return nil, p.fail(Unknown) // no node remembers the result any more
 	}
@@ -201,8 +180,8 @@ func (h *handle) resolve(ctx context.Context, op operation, p *progress) (proto.
 		}
 		p.uncertain = true // the result exists but is not known yet
 		p.attempts++
-		lookingUp, cancel := context.WithTimeout(ctx, h.attemptTime(p))
-		response, failed := h.c.send(lookingUp, h.at, &attempt{token: h.token, isPlayer: h.isPlayer}, op.lookUp, &h.stats)
+		lookingUp, cancel := context.WithTimeout(ctx, r.attemptTime(p))
+		response, failed := r.c.send(lookingUp, r.at, &attempt{token: r.currentToken(), isPlayer: r.isPlayer}, op.lookUp, &r.stats)
 		cancel()
 		if failed == nil {
 			return response, nil
@@ -212,7 +191,7 @@ func (h *handle) resolve(ctx context.Context, op operation, p *progress) (proto.
 			return nil, p.fail(NotApplied) // the session was closed before it played this step
 		}
 	}
-	if failed := h.judge(op, p); failed != nil || !op.once && !h.c.closed.Load() {
+	if failed := r.judge(op, p); failed != nil || !op.once && !r.c.closed.Load() {
 		return nil, failed
 	}
 	return nil, p.giveUp(ctx, op)
@@ -220,10 +199,10 @@ func (h *handle) resolve(ctx context.Context, op operation, p *progress) (proto.
 
 // judge handles a failed attempt. It returns an error if the call should end.
 // Otherwise it selects the node for the next attempt and returns nil.
-func (h *handle) judge(op operation, p *progress) *Error {
+func (r *route) judge(op operation, p *progress) *Error {
 	code := p.last.detail.GetCode()
 	if p.last.effect == NotApplied && !op.pinned {
-		h.c.refused(h.at, p.blamed(h.at))
+		r.c.refused(r.at, p.blamed(r.at))
 	}
 	switch {
 	case p.last.effect == NotApplied && (op.read || !p.unsure() || api.Final(code)):
@@ -237,9 +216,9 @@ func (h *handle) judge(op operation, p *progress) *Error {
 	}
 	if p.last.silent {
 		p.silences++
-		p.leave(h.at)
-		h.c.suspect(h.at)
-		h.move(op, p)
+		p.leave(r.at)
+		r.c.suspect(r.at)
+		r.move(op, p)
 		return nil
 	}
 	p.refusals++
@@ -248,25 +227,25 @@ func (h *handle) judge(op operation, p *progress) *Error {
 	}
 	switch {
 	case p.last.redirects():
-		p.directed, p.strangers = h.c.namesIn(p.last)
+		p.directed, p.strangers = r.c.namesIn(p.last)
 		p.redirects++
-		h.move(op, p)
+		r.move(op, p)
 	case code == codeTooFast, code == CodeJackpotPending, code == CodeJackpotBusy: // every node would respond alike
-		p.refusals, p.since = 0, h.c.cfg.Now().Add(time.Duration(p.last.detail.GetRetryAfterMs())*time.Millisecond)
+		p.refusals, p.since = 0, r.c.cfg.Now().Add(time.Duration(p.last.detail.GetRetryAfterMs())*time.Millisecond)
 	case (code == codeOverloaded || code == codeRateLimited) && p.last.detail.GetRetryAfterMs() > 0:
 		// The node is healthy and asks the caller to slow down. If that persists, the load
 		// may be local to it, so try another node, but do not count a failure.
-		p.since = h.c.cfg.Now()
+		p.since = r.c.cfg.Now()
 		if p.refusals >= maxRefusals {
-			failovers := h.stats.Failovers
-			h.move(op, p)
-			h.stats.Failovers = failovers
+			failovers := r.stats.Failovers
+			r.move(op, p)
+			r.stats.Failovers = failovers
 		}
 	case code == codeDraining || code == codeOverloaded || code == codeNotHere:
-		h.move(op, p)
-	case p.refusals >= maxRefusals || h.c.cfg.Now().Sub(p.since) >= h.c.cfg.AttemptTimeout:
-		p.leave(h.at)
-		h.move(op, p)
+		r.move(op, p)
+	case p.refusals >= maxRefusals || r.c.cfg.Now().Sub(p.since) >= r.c.cfg.AttemptTimeout:
+		p.leave(r.at)
+		r.move(op, p)
 	}
 	return nil
 }
@@ -306,38 +285,38 @@ func (c *Client) send(ctx context.Context, n *node, a *attempt, call func(contex
 // failover is disabled or a round is open and the node seems to be up. Otherwise it picks
 // the client's preferred node. If the shard's leader is about as near, it picks the leader,
 // which saves forwarding the request.
-func (h *handle) settle(op operation) {
+func (r *route) settle(op operation) {
 	if op.pinned {
 		return
 	}
-	if !h.isPlayer {
-		if likely := h.c.likelyLeaders(walletOf(op)); len(likely) > 0 {
-			h.leads = likely[0]
+	if !r.isPlayer {
+		if likely := r.c.likelyLeaders(walletOf(op)); len(likely) > 0 {
+			r.leads = likely[0]
 		}
 	}
-	if !h.inRound || h.at == nil {
-		if h.at = h.onDetour(op); h.at == nil {
-			h.at = h.c.choose(h.leads)
+	if !r.inRound.Load() || r.at == nil {
+		if r.at = r.onDetour(op); r.at == nil {
+			r.at = r.c.choose(r.leads)
 		}
 	}
-	h.at = cmp.Or(h.c.substitute(h.at), h.at)
+	r.at = cmp.Or(r.c.substitute(r.at), r.at)
 }
 
 // learn records the shard leader named in a response.
-func (h *handle) learn(op operation, response proto.Message) {
+func (r *route) learn(op operation, response proto.Message) {
 	decided, ok := response.(interface{ GetPosition() *edgereelv1.Position })
 	if !ok || op.read || op.pinned {
 		return
 	}
 	name := decided.GetPosition().GetNode()
-	if h.leads == nil || h.leads.Name != name {
-		h.leads = h.c.named(name)
+	if r.leads == nil || r.leads.Name != name {
+		r.leads = r.c.named(name)
 	}
-	if !h.isPlayer {
-		h.c.noteLeader(walletOf(op), h.leads)
+	if !r.isPlayer {
+		r.c.noteLeader(walletOf(op), r.leads)
 	}
-	if h.detour.isFor(op) && !slices.Contains(h.detour.nodes, name) {
-		h.detour = nil // the leader has moved
+	if r.detour.isFor(op) && !slices.Contains(r.detour.nodes, name) {
+		r.detour = nil // the leader has moved
 	}
 }
 
@@ -348,49 +327,49 @@ func (h *handle) learn(op operation, response proto.Message) {
 // If all remaining nodes have been reported down, the call first stays on the current
 // node for one more try. After that it tries the remaining nodes anyway, because the
 // reports may be forged or out of date.
-func (h *handle) move(op operation, p *progress) {
-	p.refusals, p.since = 0, h.c.cfg.Now()
-	if op.pinned || len(h.c.nodes) == 1 {
+func (r *route) move(op operation, p *progress) {
+	p.refusals, p.since = 0, r.c.cfg.Now()
+	if op.pinned || len(r.c.nodes) == 1 {
 		return
 	}
-	untried := func(n *node) bool { return n != h.at && !p.visited[n] && !p.waitsFor(n) }
-	if p.visited == nil || !slices.ContainsFunc(h.c.nodes, untried) {
+	untried := func(n *node) bool { return n != r.at && !p.visited[n] && !p.waitsFor(n) }
+	if p.visited == nil || !slices.ContainsFunc(r.c.nodes, untried) {
 		p.visited = map[*node]bool{}
 	}
-	p.visited[h.at] = true
+	p.visited[r.at] = true
 	gone := func(n *node) bool {
-		return h.c.cfg.Now().Sub(time.Unix(0, n.goneAt.Load())) < h.c.cfg.SuspectTime || h.c.substitute(n) != nil
+		return r.c.cfg.Now().Sub(time.Unix(0, n.goneAt.Load())) < r.c.cfg.SuspectTime || r.c.substitute(n) != nil
 	}
 	if p.last.silent && p.directed == nil {
-		p.directed = h.leadersElsewhere(op)
+		p.directed = r.leadersElsewhere(op)
 	}
-	next := h.bestOf(p.directed, func(n *node) bool { return untried(n) && !gone(n) })
-	for _, i := range h.c.failoverOrder(p.last.silent) {
-		if n := h.c.nodes[i]; untried(n) && (next == nil || gone(next) && !gone(n)) {
+	next := r.bestOf(p.directed, func(n *node) bool { return untried(n) && !gone(n) })
+	for _, i := range r.c.failoverOrder(p.last.silent) {
+		if n := r.c.nodes[i]; untried(n) && (next == nil || gone(next) && !gone(n)) {
 			next = n
 		}
 	}
 	if next == nil {
 		return
 	}
-	if p.stayed = !p.stayed && gone(next) && !gone(h.at) && !p.waitsFor(h.at); p.stayed {
+	if p.stayed = !p.stayed && gone(next) && !gone(r.at) && !p.waitsFor(r.at); p.stayed {
 		return
 	}
-	h.at = next
-	h.stats.Failovers++
+	r.at = next
+	r.stats.Failovers++
 }
 
 // pause returns the delay before the next attempt, with exponential backoff and jitter. There
 // is none after an unresponsive or draining node while other nodes remain to be tried, nor after
 // the first redirect, nor while the call searches for the nodes that a redirect means.
-func (h *handle) pause(p *progress) time.Duration {
-	if p.last.redirects() && (p.redirects == 1 || p.strangers != nil && p.redirects < len(h.c.nodes)) {
+func (r *route) pause(p *progress) time.Duration {
+	if p.last.redirects() && (p.redirects == 1 || p.strangers != nil && p.redirects < len(r.c.nodes)) {
 		return 0
 	}
-	if p.last.silent && p.silences < len(h.c.nodes) || p.last.unasked && p.attempts < len(h.c.nodes) {
+	if p.last.silent && p.silences < len(r.c.nodes) || p.last.unasked && p.attempts < len(r.c.nodes) {
 		return 0
 	}
-	limit := min(firstPause<<min(p.attempts-1, 6), max(maxPause, h.c.cfg.Now().Sub(p.began)/4), maxOldPause)
+	limit := min(firstPause<<min(p.attempts-1, 6), max(maxPause, r.c.cfg.Now().Sub(p.began)/4), maxOldPause)
 	asked := time.Duration(p.last.detail.GetRetryAfterMs()) * time.Millisecond
 	if p.last.detail.GetCode() == codeTooFast {
 		return max(limit/2, asked) // each wallet has its own cycle
@@ -442,35 +421,25 @@ func (p *progress) fail(effect Effect) *Error {
 }
 
 // finish updates statistics and node health, and calls Config.Observe.
-func (h *handle) finish(op operation, p *progress, began time.Time, response proto.Message, failed *Error) {
-	ended := h.c.cfg.Now()
+func (r *route) finish(op operation, p *progress, began time.Time, response proto.Message, failed *Error) {
+	ended := r.c.cfg.Now()
 	if !op.pinned && (failed == nil || failed.Effect == NotApplied) {
-		h.servedBy(h.at)
-		h.noteDetour(op, p)
+		r.servedBy(r.at)
+		r.noteDetour(op, p)
 	}
-	h.stats.Calls++
-	h.stats.Attempts += uint64(p.attempts)
+	r.stats.Calls, r.stats.Attempts = 1, uint64(p.attempts)
 	if failed == nil {
-		h.learn(op, response)
+		r.learn(op, response)
 		if !op.pinned && !op.local {
-			h.c.decided(h.at, p.late, p.blamed(h.at))
+			r.c.decided(r.at, p.late, p.blamed(r.at))
 		}
-		if !h.lastAck.IsZero() {
-			h.stats.LongestGap = max(h.stats.LongestGap, ended.Sub(h.lastAck))
-		}
-		h.lastAck = ended
+		r.acked = ended
 	}
-	if h.c.cfg.Observe != nil {
-		h.c.cfg.Observe(Call{
+	r.end()
+	if r.c.cfg.Observe != nil {
+		r.c.cfg.Observe(Call{
 			Kind: op.kind, Request: op.request, Response: response, Err: failed,
-			Node: h.at.Name, Attempts: p.attempts, Began: began, Ended: ended,
+			Node: r.at.Name, Attempts: p.attempts, Began: began, Ended: ended,
 		})
 	}
 }
-
-// Renew replaces the caller's access token, starting with the next attempt. It works
-// even if the old token has already expired.
-func (h *handle) Renew(token string) { h.token = token }
-
-// Stats returns the caller's counters.
-func (h *handle) Stats() Stats { return h.stats }

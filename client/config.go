@@ -71,7 +71,8 @@ type Config struct {
 	// client then signs each attempt of a call with that operator's token, and sends it
 	// over HTTP. SigningKey must be safe for concurrent use.
 	SigningKey func(operator string) ed25519.PrivateKey
-	// Observe, if set, is called after every call, on the caller's goroutine.
+	// Observe, if set, is called after every call, on the caller's goroutine. It must be safe for
+	// concurrent use if calls overlap.
 	Observe func(Call)
 	// Now returns the current time. The default is time.Now.
 	Now func() time.Time

@@ -28,23 +28,23 @@ func walletOf(op operation) string {
 }
 
 // onDetour returns the node at which a call starts if its caller is on a detour, or else nil.
-func (h *handle) onDetour(op operation) *node {
-	if !h.detour.isFor(op) || !h.c.cfg.Now().Before(h.detour.until) {
+func (r *route) onDetour(op operation) *node {
+	if !r.detour.isFor(op) || !r.c.cfg.Now().Before(r.detour.until) {
 		return nil
 	}
-	return h.bestOf(h.detour.nodes, func(n *node) bool { return !h.c.avoids(n.index) })
+	return r.bestOf(r.detour.nodes, func(n *node) bool { return !r.c.avoids(n.index) })
 }
 
 // bestOf returns the best usable node with one of the names, or nil. The leader saves forwarding.
-func (h *handle) bestOf(names []string, usable func(*node) bool) *node {
+func (r *route) bestOf(names []string, usable func(*node) bool) *node {
 	if len(names) == 0 {
 		return nil
 	}
-	if n := h.leads; n != nil && slices.Contains(names, n.Name) && usable(n) && !h.c.avoids(n.index) {
+	if n := r.leads; n != nil && slices.Contains(names, n.Name) && usable(n) && !r.c.avoids(n.index) {
 		return n
 	}
-	for _, i := range h.c.order() {
-		if n := h.c.nodes[i]; slices.Contains(names, n.Name) && usable(n) {
+	for _, i := range r.c.order() {
+		if n := r.c.nodes[i]; slices.Contains(names, n.Name) && usable(n) {
 			return n
 		}
 	}
@@ -54,16 +54,16 @@ func (h *handle) bestOf(names []string, usable func(*node) bool) *node {
 // leadersElsewhere names the likely leaders to which a hedge should go first, because the silent
 // node and its standbys may all be cut off from the leader's area. With few regions, the standbys
 // cover them all and need no handshake.
-func (h *handle) leadersElsewhere(op operation) (names []string) {
+func (r *route) leadersElsewhere(op operation) (names []string) {
 	regions := map[string]bool{}
-	for _, n := range h.c.nodes {
+	for _, n := range r.c.nodes {
 		regions[n.Region] = true
 	}
 	if len(regions) <= 1+standbys {
 		return nil
 	}
-	for _, n := range append(h.c.likelyLeaders(walletOf(op)), h.leads) {
-		if n != nil && n.Region != h.at.Region {
+	for _, n := range append(r.c.likelyLeaders(walletOf(op)), r.leads) {
+		if n != nil && n.Region != r.at.Region {
 			names = append(names, n.Name)
 		}
 	}
@@ -98,12 +98,12 @@ func (c *Client) noteAliases(strangers []string, n *node) {
 }
 
 // noteDetour starts a detour if a call has ended at a node to which it was directed.
-func (h *handle) noteDetour(op operation, p *progress) {
+func (r *route) noteDetour(op operation, p *progress) {
 	if p.strangers != nil {
-		h.c.noteAliases(p.strangers, h.at)
+		r.c.noteAliases(p.strangers, r.at)
 	}
-	if p.wasDirectedTo(h.at) {
-		h.detour = &detour{walletOf(op), p.directed, h.c.cfg.Now().Add(detourFor)}
+	if p.wasDirectedTo(r.at) {
+		r.detour = &detour{walletOf(op), p.directed, r.c.cfg.Now().Add(detourFor)}
 	}
 }
 

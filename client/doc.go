@@ -24,7 +24,7 @@
 //     or 15 s if it opens a wallet or launches a game.
 //   - Each Player or Operator has a budget of two hedges. A hedge that helps is free.
 //     Otherwise ten late calls, or two prompt ones, earn it back. If the budget is
-//     spent, a hedge waits 2 to 3 s longer.
+//     spent, a hedge waits 2 to 3 s longer. A call may use what was left when it began.
 //   - After unknown, it retries immediately on the next node if the connection broke,
 //     or after a backoff if the node itself returned unknown.
 //   - After not_applied_retryable, it retries after a backoff.
@@ -91,8 +91,9 @@
 //
 // # Concurrency
 //
-// Client is safe for concurrent use. Player, Operator and Session are not, because a
-// player performs one action at a time. Close stops all of the client's goroutines.
+// Client and its handles, such as Operator, Reports and Player, are safe for concurrent use,
+// including Renew. Their calls run in parallel, and each has its own effect. A Session is not,
+// because it numbers its steps. Close stops all of the client's goroutines.
 //
 // # Errors
 //

@@ -39,8 +39,8 @@ func jitter(limit time.Duration) time.Duration {
 }
 
 // canHedge reports whether op may be in flight on two nodes at once.
-func (h *handle) canHedge(op operation) bool {
-	return !op.pinned && op.timeout == 0 && len(h.c.nodes) > 1
+func (r *route) canHedge(op operation) bool {
+	return !op.pinned && op.timeout == 0 && len(r.c.nodes) > 1
 }
 
 // slowTimes scales the attempt timeout with the load: a call waits this many times the
@@ -50,12 +50,12 @@ const slowTimes = 4
 // attemptTime returns how long a call waits for its current node before it hedges. The time
 // grows after each attempt without a response. A node whose last call had to fail over gets
 // less, based on recent latency.
-func (h *handle) attemptTime(p *progress) time.Duration {
-	rtt, struck := h.c.roundTrip(h.at)
-	usual := slowTimes * time.Duration(h.c.typical.Load())
-	limit := max(h.c.cfg.AttemptTimeout+4*rtt, usual)
+func (r *route) attemptTime(p *progress) time.Duration {
+	rtt, struck := r.c.roundTrip(r.at)
+	usual := slowTimes * time.Duration(r.c.typical.Load())
+	limit := max(r.c.cfg.AttemptTimeout+4*rtt, usual)
 	if struck {
-		limit = min(limit, max(h.c.cfg.AttemptTimeout/6, usual)+4*rtt)
+		limit = min(limit, max(r.c.cfg.AttemptTimeout/6, usual)+4*rtt)
 	}
 	for range min(p.silences, 8) {
 		limit += limit / 2

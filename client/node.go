@@ -15,9 +15,12 @@ import (
 // longCall is the timeout for calls that scan a journal.
 const longCall = 2 * time.Minute
 
-// NodeCaller sends calls to one specific node and never fails over. It is not safe for
+// NodeCaller sends calls to one specific node and never fails over. It is safe for
 // concurrent use.
-type NodeCaller struct{ handle }
+type NodeCaller struct {
+	handle
+	at *node
+}
 
 // Node returns a NodeCaller for the named node that authenticates with token.
 func (c *Client) Node(name, token string) (*NodeCaller, error) {
@@ -25,7 +28,7 @@ func (c *Client) Node(name, token string) (*NodeCaller, error) {
 	if at == nil {
 		return nil, &Error{Effect: NotApplied, Code: CodeNoNode, Err: fmt.Errorf("the client has no node %q", name)}
 	}
-	return &NodeCaller{handle: handle{c: c, token: token, at: at}}, nil
+	return &NodeCaller{handle: handle{c: c, token: token, learned: routing{at: at}}, at: at}, nil
 }
 
 // Name returns the node's name.
@@ -113,7 +116,7 @@ func (n *NodeCaller) ReadJournal(ctx context.Context, shard uint32, fromSeq, toS
 	defer silence.Stop()
 	restart := func() { silence.Reset(n.c.cfg.Budget) }
 	ctx, info := connect.NewClientContext(context.WithValue(ctx, attemptKey{}, &attempt{receiving: restart}))
-	info.RequestHeader().Set("Authorization", "Bearer "+n.token)
+	info.RequestHeader().Set("Authorization", "Bearer "+n.currentToken())
 	fail := func(err error) error {
 		p := &progress{attempts: 1, last: classify(err)}
 		return p.fail(NotAppliedRetryable)

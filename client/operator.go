@@ -6,7 +6,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 )
 
-// Operator makes back-office calls. It is not safe for concurrent use. A payment's
+// Operator makes back-office calls. It is safe for concurrent use. A payment's
 // transaction ID is its idempotency key, so reuse the ID when retrying after the
 // effect unknown.
 type Operator struct{ handle }

@@ -11,7 +11,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 )
 
-// Player makes calls for one player and wallet. It is not safe for concurrent use.
+// Player makes calls for one player and wallet. It is safe for concurrent use, but a Session is not.
 type Player struct {
 	handle
 	wallet string
@@ -51,7 +51,7 @@ func (p *Player) OpenSession(ctx context.Context, game, key, clientSeed string) 
 // that seed, to be passed to OpenCommitted. NextCommitment is empty if the cluster
 // does not support this feature yet, or if the node runs v0.1.0.
 func (p *Player) CommitNext(ctx context.Context) (*edgereelv1.GetWalletResponse, error) {
-	p.c.rememberPlayer(p.token, p.wallet) // while the connections of the probes are still open
+	p.c.rememberPlayer(p.currentToken(), p.wallet) // while the connections of the probes are still open
 	request := &edgereelv1.GetWalletRequest{Wallet: p.wallet, CommitNext: true}
 	found, err := invoke(ctx, &p.handle, operation{kind: "read"}, (*node).playerWallet, request)
 	if CodeOf(err) == codeUnknownField {
@@ -102,8 +102,8 @@ func (p *Player) play(ctx context.Context, request *edgereelv1.PlayRequest, yiel
 		lookUp: func(ctx context.Context, n *node) (proto.Message, error) { return n.LookUpStep(ctx, ask) },
 	}, p.c.sendStep, request)
 	if err == nil {
-		p.inRound = played.GetRoundOpen()
-		p.c.rememberPlayer(p.token, p.wallet)
+		p.inRound.Store(played.GetRoundOpen())
+		p.c.rememberPlayer(p.currentToken(), p.wallet)
 	}
 	return played, err
 }

@@ -10,7 +10,7 @@ import (
 // reportCall is longer than a node waits for the analytics service.
 const reportCall = 12 * time.Second
 
-// Reports reads reports and round history. It is not safe for concurrent use.
+// Reports reads reports and round history. It is safe for concurrent use.
 type Reports struct{ handle }
 
 // Reports returns a Reports that authenticates with an auditor, operator or studio token.

@@ -12,8 +12,7 @@ import (
 )
 
 // Session manages a player's play of one game. It numbers the steps, resumes an open
-// round, and rotates the seed when the node requires it. Use it only from the
-// goroutine that uses its Player.
+// round, and rotates the seed when the node requires it. It is not safe for concurrent use.
 type Session struct {
 	player     *Player
 	game       string
@@ -79,7 +78,7 @@ func (s *Session) sit(ctx context.Context) error {
 
 func (s *Session) take(state *edgereelv1.Session) {
 	s.state, s.expired = state, false
-	s.player.inRound = state.GetOpenRound() != nil
+	s.player.inRound.Store(state.GetOpenRound() != nil)
 }
 
 // maxClientSeed is the maximum length of a client seed. freshBytes is the length of
@@ -217,7 +216,8 @@ func (s *Session) catchUp(ctx context.Context) {
 			return
 		}
 	}
-	s.expired, s.state.OpenRound, s.player.inRound = true, nil, false
+	s.expired, s.state.OpenRound = true, nil
+	s.player.inRound.Store(false)
 }
 
 // refuseStake is called if a bet has a stake although a round is open. It confirms
@@ -276,7 +276,8 @@ func (s *Session) Settle(ctx context.Context) (*edgereelv1.PlayResponse, error) 
 		}
 		if ended(err) {
 			// A session cannot close while a round is open, so the round is over too.
-			s.expired, s.state.OpenRound, s.player.inRound = true, nil, false
+			s.expired, s.state.OpenRound = true, nil
+			s.player.inRound.Store(false)
 		}
 		if s.unsure = EffectOf(err) == Unknown; !s.unsure {
 			s.pending = nil

@@ -95,12 +95,11 @@ func (c *Client) letGo() {
 // standby at once. Otherwise each move would take a second place at full nodes until the next
 // keep-alive, and players who move would keep newcomers out.
 func (h *handle) servedBy(n *node) {
-	if left := h.served; h.isPlayer && left != nil && left != n && left.lane != nil {
+	if left := h.served.Swap(n); h.isPlayer && left != nil && left != n && left.lane != nil {
 		if stream := left.lane.proven.Load(); stream != nil {
 			stream.StandBy()
 		}
 	}
-	h.served = n
 	h.c.answered(n)
 }
 

@@ -34,7 +34,7 @@ const (
 // nodeFaults are the codes of a node that responds but cannot take a push.
 var nodeFaults = []string{"disk_full", "upload_failed", "storage_failed", "check_failed"}
 
-// Studio makes the calls for pushing and releasing games. It is not safe for
+// Studio makes the calls for pushing and releasing games. It is safe for
 // concurrent use.
 type Studio struct{ handle }
 
@@ -119,18 +119,20 @@ type Pushed struct {
 // check there. It is safe to retry. From ledger version 6, canceling ctx does not stop the
 // check.
 func (s *Studio) Push(ctx context.Context, p Pushed, tell func(*edgereelv1.PushResponse)) (*edgereelv1.PushResponse, error) {
-	s.settle(operation{})
+	r := s.newRoute()
+	defer r.end()
+	r.settle(operation{})
 	if p.ModuleFile == nil {
 		p.ModuleFile = inMemory(p.Module)
 	}
 	if p.ModuleFile.Size() >= largeBytes {
-		s.at = s.furthest(ctx, p.ModuleFile)
+		r.at = r.furthest(ctx, p.ModuleFile)
 	}
 	state := &progress{visited: map[*node]bool{}}
 	for silences := 0; ; {
 		state.attempts++
 		began := time.Now()
-		last, err := s.pushHere(ctx, p, func(m *edgereelv1.PushResponse) {
+		last, err := r.pushHere(ctx, p, func(m *edgereelv1.PushResponse) {
 			if m.GetCheck() != nil && time.Since(began) > streamStall {
 				silences = 0 // a check of several hours may outlast many connections
 			}
@@ -150,15 +152,15 @@ func (s *Studio) Push(ctx context.Context, p Pushed, tell func(*edgereelv1.PushR
 		case code == codeGateBusy:
 			tell(&edgereelv1.PushResponse{Stage: "waiting"})
 		case state.last.silent:
-			s.c.suspect(s.at)
+			r.c.suspect(r.at)
 			silences++
 		default:
 			silences++
 		}
-		if silences >= 2*len(s.c.nodes) {
+		if silences >= 2*len(r.c.nodes) {
 			return nil, state.fail(state.last.effect)
 		}
-		if !s.nextAttempt(ctx, p.largestFile(), state) {
+		if !r.nextAttempt(ctx, p.largestFile(), state) {
 			return nil, state.fail(state.last.effect)
 		}
 	}
@@ -173,15 +175,15 @@ func (p Pushed) largestFile() File {
 
 // nextAttempt chooses the node for the next attempt of a push, and backs off once every node
 // has been tried. It returns false if ctx ends first.
-func (s *Studio) nextAttempt(ctx context.Context, largest File, state *progress) bool {
-	all := len(state.visited) >= len(s.c.nodes)-1
+func (r *route) nextAttempt(ctx context.Context, largest File, state *progress) bool {
+	all := len(state.visited) >= len(r.c.nodes)-1
 	code := state.last.detail.GetCode()
 	if code != codeBlobMissing {
-		s.move(operation{}, state)
+		r.move(operation{}, state)
 	}
 	// Waiting for a node that has a large file is faster than sending it to another one.
 	if largest.Size() >= largeBytes && !slices.Contains(nodeFaults, code) {
-		s.at, all = s.furthest(ctx, largest), true
+		r.at, all = r.furthest(ctx, largest), true
 	}
 	return !all || pauseFor(ctx, max(state.last.detail.GetRetryAfterMs(), 500))
 }
@@ -191,7 +193,7 @@ func pauseFor(ctx context.Context, ms int64) bool {
 }
 
 // pushHere makes one attempt on the current node.
-func (s *Studio) pushHere(ctx context.Context, p Pushed, tell func(*edgereelv1.PushResponse)) (*edgereelv1.PushResponse, error) {
+func (r *route) pushHere(ctx context.Context, p Pushed, tell func(*edgereelv1.PushResponse)) (*edgereelv1.PushResponse, error) {
 	request := &edgereelv1.PushRequest{Rounds: p.Rounds, Person: p.Person}
 	files := []File{p.ModuleFile, inMemory(p.Envelope), inMemory(p.ParSheet)}
 	if len(p.FrontEnd) > 0 {
@@ -202,25 +204,25 @@ func (s *Studio) pushHere(ctx context.Context, p Pushed, tell func(*edgereelv1.P
 		total += uint64(f.Size())
 	}
 	for i, digest := range []*string{&request.Module, &request.Envelope, &request.ParSheet, &request.FrontEnd}[:len(files)] {
-		u := s.newUpload(s.at, files[i])
+		u := r.newUpload(r.at, files[i])
 		err := u.run(ctx, func(n uint64) { tell(&edgereelv1.PushResponse{Stage: "upload", Done: done + n, Total: total}) })
 		if err != nil {
 			return nil, err
 		}
 		*digest, done = u.digest, done+u.size
 	}
-	return s.pushStream(ctx, request, tell)
+	return r.pushStream(ctx, request, tell)
 }
 
 // pushStream starts the check and relays its progress until it finishes.
-func (s *Studio) pushStream(ctx context.Context, request *edgereelv1.PushRequest, tell func(*edgereelv1.PushResponse)) (*edgereelv1.PushResponse, error) {
+func (r *route) pushStream(ctx context.Context, request *edgereelv1.PushRequest, tell func(*edgereelv1.PushResponse)) (*edgereelv1.PushResponse, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	ctx, info := connect.NewClientContext(ctx)
-	info.RequestHeader().Set("Authorization", "Bearer "+s.token)
+	info.RequestHeader().Set("Authorization", "Bearer "+r.currentToken())
 	stall := time.AfterFunc(streamStall, cancel)
 	defer stall.Stop()
-	stream, err := s.at.Push(ctx, request)
+	stream, err := r.at.Push(ctx, request)
 	if err != nil {
 		return nil, err
 	}

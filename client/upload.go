@@ -60,7 +60,7 @@ var errLocalFile = errors.New("read the file to upload")
 
 // upload sends one file to one node.
 type upload struct {
-	s      *Studio
+	by     *handle
 	to     *node
 	file   File
 	digest string
@@ -74,22 +74,22 @@ type receipt struct {
 	failed           *failure
 }
 
-func (s *Studio) newUpload(to *node, f File) *upload {
-	return &upload{s: s, to: to, file: f, digest: fmt.Sprintf("%x", f.Digest()), size: uint64(f.Size())}
+func (r *route) newUpload(to *node, f File) *upload {
+	return &upload{by: r.handle, to: to, file: f, digest: fmt.Sprintf("%x", f.Digest()), size: uint64(f.Size())}
 }
 
 // furthest returns the node that has most of a file. The current node wins a tie.
-func (s *Studio) furthest(ctx context.Context, f File) *node {
-	receipts := make([]receipt, len(s.c.nodes))
+func (r *route) furthest(ctx context.Context, f File) *node {
+	receipts := make([]receipt, len(r.c.nodes))
 	var asking sync.WaitGroup
-	for i, n := range s.c.nodes {
+	for i, n := range r.c.nodes {
 		// An empty chunk at the end of the file starts no upload.
-		asking.Go(func() { receipts[i] = s.newUpload(n, f).send(ctx, uint64(f.Size()), nil, probeTime) })
+		asking.Go(func() { receipts[i] = r.newUpload(n, f).send(ctx, uint64(f.Size()), nil, probeTime) })
 	}
 	asking.Wait()
-	best, most := s.at, uint64(0)
-	for i, n := range s.c.nodes {
-		if next := receipts[i].next; next > most || next == most && n == s.at {
+	best, most := r.at, uint64(0)
+	for i, n := range r.c.nodes {
+		if next := receipts[i].next; next > most || next == most && n == r.at {
 			best, most = n, next
 		}
 	}
@@ -186,7 +186,7 @@ func (u *upload) sendBatch(ctx context.Context, offset uint64, data []byte) (sum
 func (u *upload) send(ctx context.Context, offset uint64, data []byte, limit time.Duration) receipt {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	response, failed := u.s.c.send(ctx, u.to, &attempt{token: u.s.token}, func(ctx context.Context, n *node) (proto.Message, error) {
+	response, failed := u.by.c.send(ctx, u.to, &attempt{token: u.by.currentToken()}, func(ctx context.Context, n *node) (proto.Message, error) {
 		return n.UploadChunk(ctx, &edgereelv1.UploadChunkRequest{Digest: u.digest, Size: u.size, Offset: offset, Data: data})
 	}, &Stats{})
 	chunk, _ := response.(*edgereelv1.UploadChunkResponse)

@@ -6,7 +6,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 )
 
-// Webhooks operates a brand's webhooks. It is not safe for concurrent use.
+// Webhooks operates a brand's webhooks. It is safe for concurrent use.
 type Webhooks struct{ handle }
 
 // Webhooks returns a Webhooks that authenticates with a brand's or an auditor's token.
