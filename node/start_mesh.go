@@ -30,7 +30,7 @@ func (n *Node) startTransport() error {
 	creds := n.keys.View().Credentials
 	n.policy = access.NewPolicy(n.keys, n.isRaftMember, n.log)
 	n.policy.Verified(creds.Identity(), creds.Leaf())
-	n.resolver = peers.NewResolver(peers.ResolverConfig{Lookup: n.opts.LookupNetIP, Store: n.store, Report: n.tel.Metrics.LookupFailing, Log: n.log})
+	n.resolver = peers.NewResolver(peers.ResolverConfig{Lookup: n.opts.LookupNetIP, Store: n.store, Report: n.tel.Metrics.LookedUp, Log: n.log})
 	n.onClose("resolver", n.resolver.Close)
 	onBusy := func() { n.tel.Metrics.Limited("new_players") }
 	mesh := transport.EndpointConfig{

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/netip"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -152,7 +153,7 @@ func (a *admission) admit(ctx context.Context, c *Conn, process string) error {
 
 // judge returns nil if the process behind c may take the place of the previous one.
 func (a *admission) judge(ctx context.Context, c *Conn, process string, previous processState) error {
-	node, from := c.peer.Node, c.RemoteAddr().String()
+	node, from := c.peer.Node, c.remote()
 	switch {
 	case a.voter(node).isSuperseded(process):
 		return ErrSuperseded
@@ -163,22 +164,24 @@ func (a *admission) judge(ctx context.Context, c *Conn, process string, previous
 	case previous.known && GenerationOf(c.peerCerts[0]) > previous.generation: // it was invited again
 		return nil
 	}
-	advertised, _ := a.mesh.resolve(ctx, node) // a node that has just joined has no address yet
-	if !previous.open && (previous.exited || from == advertised) {
+	_, addrs, _ := a.mesh.resolve(ctx, node) // a node that has just joined has no address yet
+	// A copy may run at one of the later addresses, which can be outdated.
+	isAdvertised := slices.Index(addrs, from) == 0
+	if !previous.open && (previous.exited || isAdvertised) {
 		return nil
 	}
 	patience := 2 * c.endpoint.cfg.HandshakeTimeout
 	if previous.known && !previous.connected { // it is probably dead, so do not hold up a restart
 		patience = min(patience, 100*time.Millisecond+3*previous.rtt)
 	}
-	addrs := slices.DeleteFunc(slices.Compact([]string{advertised, previous.source}), func(addr string) bool { return addr == "" || addr == from })
+	addrs = slices.DeleteFunc(slices.Compact(append(addrs, previous.source)), func(addr netip.AddrPort) bool { return !addr.IsValid() || addr == from })
 	found, err := a.search(ctx, patience, node, process, addrs)
 	switch now := a.voter(node).snapshot(); {
 	case err != nil:
 		return err
 	case now.connectedInsteadOf(process):
 		return errStillConnected
-	case a.cfg.Confirm == nil || found || from == advertised || !now.known || now.exited || now.id == process:
+	case a.cfg.Confirm == nil || found || isAdvertised || !now.known || now.exited || now.id == process:
 		return nil
 	}
 	return a.cfg.Confirm(ctx, node, process)
@@ -186,7 +189,7 @@ func (a *admission) judge(ctx context.Context, c *Conn, process string, previous
 
 // search asks which process of a node responds at each address. It reports whether the given
 // process does, and returns an error as soon as another one does.
-func (a *admission) search(ctx context.Context, patience time.Duration, node, process string, addrs []string) (found bool, _ error) {
+func (a *admission) search(ctx context.Context, patience time.Duration, node, process string, addrs []netip.AddrPort) (found bool, _ error) {
 	var probes sync.WaitGroup
 	defer probes.Wait()
 	ctx, cancel := context.WithTimeout(ctx, patience)

@@ -1,6 +1,7 @@
 package transport
 
 import (
+	"net/netip"
 	"slices"
 	"sync"
 	"time"
@@ -25,7 +26,7 @@ type processState struct {
 	id         string
 	generation uint64
 	// source is the address from which it last dialed this node.
-	source string
+	source netip.AddrPort
 	rtt    time.Duration
 	// exited is true if a connection has ended with evidence of an exit, and open is true if
 	// any has not ended. connected counts only the connections that this node dialed, because
@@ -68,7 +69,7 @@ func (v *voterProcesses) add(c *Conn, process string, previous processState) boo
 			old.Close(codeNotAdmitted, "another process of the node has connected")
 		}
 	}()
-	from, rtt := c.RemoteAddr().String(), c.RTT()
+	from, rtt := c.remote(), c.RTT()
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	if !v.current.sameAs(previous) {

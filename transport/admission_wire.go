@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"net"
+	"net/netip"
 	"strings"
 )
 
@@ -77,15 +79,11 @@ func (c *Conn) greet() bool {
 	return err == nil
 }
 
-// processAt returns the process of a node that responds at addr, or nil if none does.
-func (e *Endpoint) processAt(ctx context.Context, addr, node string) *processInfo {
-	udp, err := resolveUDP(ctx, e.cfg.LookupHost, addr)
-	if err != nil {
-		return nil
-	}
+// processAt returns the process of a node that responds at an address, or nil if none does.
+func (e *Endpoint) processAt(ctx context.Context, at netip.AddrPort, node string) *processInfo {
 	secure := e.clientTLS(ALPNRPC, WantNode(node))
 	secure.ServerName = probeServerName
-	qc, err := e.quic.Dial(ctx, udp, secure, e.dialConfig())
+	qc, err := e.quic.Dial(ctx, net.UDPAddrFromAddrPort(at), secure, e.dialConfig())
 	if err != nil {
 		return nil
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"net/netip"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -236,6 +237,11 @@ func (c *Conn) ALPN() string { return c.alpn }
 
 // RemoteAddr is where the peer's packets come from.
 func (c *Conn) RemoteAddr() net.Addr { return c.quic.RemoteAddr() }
+
+func (c *Conn) remote() netip.AddrPort {
+	addr, _ := netip.ParseAddrPort(c.RemoteAddr().String()) // the socket is UDP
+	return addr
+}
 
 // RTT returns the smaller of the smoothed and the latest round-trip time. The smoothed
 // value alone would stay inflated for a long time after a peer had stalled for

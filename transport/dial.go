@@ -7,13 +7,12 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
-	"strconv"
 
 	"github.com/quic-go/quic-go"
 )
 
 // Dial connects to the node at host:port for one mesh protocol. want checks the node's
-// identity. If the address does not respond, Dial fails after HandshakeTimeout.
+// identity. If no address responds, Dial fails after HandshakeTimeout.
 //
 // Dial returns only after the node has accepted this process. That takes an extra
 // step, because in TLS 1.3 the client's handshake completes before the server has
@@ -22,10 +21,15 @@ func (e *Endpoint) Dial(ctx context.Context, addr, alpn string, want Want) (*Con
 	if !isMesh(alpn) {
 		return nil, fmt.Errorf("dial %s: %s is not a mesh protocol; use HTTPClient", addr, alpn)
 	}
-	udp, err := resolveUDP(ctx, e.cfg.LookupHost, addr)
+	at, err := e.dialer.resolve(ctx, addr)
 	if err != nil {
 		return nil, fmt.Errorf("dial %s: %w", addr, err)
 	}
+	return e.dialAt(ctx, addr, at, alpn, want)
+}
+
+// dialAt is Dial for an address that has been resolved.
+func (e *Endpoint) dialAt(ctx context.Context, addr string, at []netip.AddrPort, alpn string, want Want) (_ *Conn, failed error) {
 	if !e.start() {
 		return nil, fmt.Errorf("dial %s: %w", addr, ErrClosed)
 	}
@@ -40,17 +44,24 @@ func (e *Endpoint) Dial(ctx context.Context, addr, alpn string, want Want) (*Con
 	if err := admission.awaitVerified(ctx, alpn); err != nil {
 		return nil, fmt.Errorf("dial %s for %s: %w", addr, alpn, err)
 	}
-	var peer Identity
-	qc, err := e.quic.Dial(ctx, udp, e.clientTLS(alpn, func(id Identity) error { peer = id; return want(id) }), e.dialConfig())
+	peers := make([]Identity, len(at))
+	qc, winner, err := e.dialer.race(ctx, addr, at, func(ctx context.Context, i int, to net.Addr) (*quic.Conn, error) {
+		return e.quic.Dial(ctx, to, e.clientTLS(alpn, func(id Identity) error { peers[i] = id; return want(id) }), e.dialConfig())
+	})
 	if err != nil {
-		return nil, fmt.Errorf("dial %s for %s: %w", addr, alpn, explain(err))
+		return nil, fmt.Errorf("dial %s for %s: %w", addr, alpn, err)
 	}
+	defer func() {
+		if failed != nil && len(at) > 1 { // a copy of the node may have responded
+			e.dialer.preferred.Store(addr, at[(winner+1)%len(at)])
+		}
+	}()
 	features, process, err := awaitAccepted(ctx, qc)
 	if err != nil {
 		if closed, ok := errors.AsType[*quic.ApplicationError](err); ok && closed.Remote && closed.ErrorCode == codeRevoked && e.cfg.OnRevoked != nil {
 			e.cfg.OnRevoked()
 		}
-		admission.refusedBy(peer.Node, err)
+		admission.refusedBy(peers[winner].Node, err)
 		_ = qc.CloseWithError(codeDone, "")
 		return nil, fmt.Errorf("dial %s for %s: peer did not accept the connection: %w", addr, alpn, explain(err))
 	}
@@ -66,26 +77,6 @@ func (e *Endpoint) Dial(ctx context.Context, addr, alpn string, want Want) (*Con
 	conn.followKeyChanges()
 	e.dialed.Add(1)
 	return conn, nil
-}
-
-// resolveUDP resolves host:port. It skips the lookup if host is an IP address.
-func resolveUDP(ctx context.Context, lookup func(context.Context, string) (netip.Addr, error), addr string) (*net.UDPAddr, error) {
-	if ap, err := netip.ParseAddrPort(addr); err == nil {
-		return net.UDPAddrFromAddrPort(ap), nil
-	}
-	host, portText, err := net.SplitHostPort(addr)
-	if err != nil {
-		return nil, err
-	}
-	port, err := strconv.ParseUint(portText, 10, 16)
-	if err != nil {
-		return nil, fmt.Errorf("port %q is not a number: %w", portText, err)
-	}
-	ip, err := lookup(ctx, host)
-	if err != nil {
-		return nil, fmt.Errorf("look up %s: %w", host, err)
-	}
-	return net.UDPAddrFromAddrPort(netip.AddrPortFrom(ip, uint16(port))), nil
 }
 
 // explain wraps a quic-go error with its likely cause.

@@ -65,7 +65,7 @@ type EndpointConfig struct {
 	// OnBusy, if not nil, is called when a new player is refused for lack of CPU time.
 	OnBusy func()
 	// LookupHost resolves host names. If nil, the system's resolver is used.
-	LookupHost func(ctx context.Context, host string) (netip.Addr, error)
+	LookupHost func(ctx context.Context, host string) ([]netip.Addr, error)
 	// Now is the clock for checking certificate validity. If nil, time.Now is used.
 	Now func() time.Time
 	// Logger is optional. If nil, nothing is logged.
@@ -111,6 +111,7 @@ func setDefault[T comparable](value *T, fallback T) {
 type Endpoint struct {
 	cfg         EndpointConfig
 	socket      net.PacketConn
+	dialer      dialer
 	quic        *quic.Transport
 	listener    *quic.Listener // nil when nothing is accepted
 	handshakes  handshakeQueue
@@ -162,7 +163,7 @@ func NewEndpoint(cfg EndpointConfig) (*Endpoint, error) {
 	}
 	cfg.setDefaults()
 	e := &Endpoint{
-		cfg: cfg, handlers: map[string]func(context.Context, *Conn){}, limits: map[string][]earlyLimit{},
+		cfg: cfg, dialer: dialer{lookup: cfg.LookupHost}, handlers: map[string]func(context.Context, *Conn){}, limits: map[string][]earlyLimit{},
 		done: make(chan struct{}), running: make(chan struct{}), handshakes: newHandshakeQueue(), newcomers: newNewcomers(),
 	}
 	e.credentials.Store(cfg.Credentials)
@@ -445,12 +446,4 @@ func (e *Endpoint) Close() error {
 		return fmt.Errorf("close endpoint: %w", err)
 	}
 	return nil
-}
-
-func lookupHost(ctx context.Context, host string) (netip.Addr, error) {
-	addrs, err := net.DefaultResolver.LookupNetIP(ctx, "ip", host)
-	if err != nil {
-		return netip.Addr{}, err
-	}
-	return addrs[0].Unmap(), nil
 }

@@ -43,11 +43,13 @@ func (g *exitEvidence) since(node string, t time.Time) bool {
 	return g.at[node].After(t)
 }
 
-// name records that addr belongs to node.
-func (g *exitEvidence) name(addr netip.AddrPort, node string) {
+// name records a node's address, unless there are several. A live node may not listen on all of them.
+func (g *exitEvidence) name(node string, at ...netip.AddrPort) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.names[unmap(addr)] = node
+	if len(at) == 1 {
+		g.names[unmap(at[0])] = node
+	}
 }
 
 // refused is called by the socket when addr reports "port unreachable".

@@ -29,7 +29,7 @@ type HTTPConfig struct {
 	// DialTCP dials for the TCP fallback. If nil, a net.Dialer is used.
 	DialTCP func(ctx context.Context, network, addr string) (net.Conn, error)
 	// LookupHost resolves host names. If nil, the system's resolver is used.
-	LookupHost func(ctx context.Context, host string) (netip.Addr, error)
+	LookupHost func(ctx context.Context, host string) ([]netip.Addr, error)
 	// QUICWait is how long a request waits for a QUIC handshake before it goes
 	// over TCP. The default is 300 ms.
 	QUICWait time.Duration
@@ -94,11 +94,12 @@ func (e *HTTPError) Unwrap() error { return e.Err }
 // falls back to HTTPS/2 where UDP does not get through. Its errors are
 // *HTTPError. The mutex guards the fields below it.
 type HTTPClient struct {
-	cfg  HTTPConfig
-	quic *quic.Transport
-	h3   *http3.Transport // creates HTTP/3 connections; its pool is not used
-	tcp  *http.Transport
-	gone *exitEvidence
+	cfg    HTTPConfig
+	dialer dialer
+	quic   *quic.Transport
+	h3     *http3.Transport // creates HTTP/3 connections; its pool is not used
+	tcp    *http.Transport
+	gone   *exitEvidence
 	// onGone is the callback set by OnGone.
 	onGone atomic.Pointer[func(host string)]
 
@@ -129,7 +130,7 @@ func NewHTTPClient(cfg HTTPConfig) (*HTTPClient, error) {
 	}
 	conn := tolerant(socket, new(atomic.Uint64))
 	c := &HTTPClient{
-		cfg: cfg, hosts: map[string]*publicHost{},
+		cfg: cfg, dialer: dialer{lookup: cfg.LookupHost}, hosts: map[string]*publicHost{},
 		quic: &quic.Transport{Conn: conn, ConnectionIDLength: 8},
 		h3:   &http3.Transport{DisableCompression: true, MaxResponseHeaderBytes: 64 << 10},
 	}

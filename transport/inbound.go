@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/netip"
 	"slices"
 )
 
@@ -34,11 +35,11 @@ func (m *Mesh) InboundPackets(node string) uint64 {
 
 // CheckAddress returns nil if a node accepts a new connection at its advertised address.
 func (m *Mesh) CheckAddress(ctx context.Context, node string) error {
-	addr, err := m.resolve(ctx, node)
+	addr, at, err := m.resolve(ctx, node)
 	if err != nil {
 		return err
 	}
-	conn, err := m.cfg.Endpoint.Dial(ctx, addr, ALPNRPC, WantNode(node))
+	conn, err := m.cfg.Endpoint.dialAt(ctx, addr, at, ALPNRPC, WantNode(node))
 	if err != nil {
 		return err
 	}
@@ -53,9 +54,9 @@ func (m *Mesh) CheckAddress(ctx context.Context, node string) error {
 // This works because every node dials from the socket that it listens on. A NAT or
 // load balancer on the way treats the packets as replies in an existing flow. The
 // peer's certificate is verified as on any other dial.
-func (m *Mesh) dialReturnPath(ctx context.Context, key connKey, advertised string, cause error) (*Conn, error) {
+func (m *Mesh) dialReturnPath(ctx context.Context, key connKey, advertised []netip.AddrPort, cause error) (*Conn, error) {
 	inbound := m.cfg.Endpoint.newestInbound(key.peer, MeshALPNs()...)
-	if inbound == nil || inbound.RemoteAddr().String() == advertised {
+	if inbound == nil || slices.Contains(advertised, inbound.remote()) {
 		return nil, cause
 	}
 	conn, err := m.cfg.Endpoint.Dial(ctx, inbound.RemoteAddr().String(), key.alpn, WantNode(key.peer))

@@ -82,20 +82,23 @@ func (c *HTTPClient) dialQUIC(ctx context.Context, host, alpn string, cfg *quic.
 	if err != nil {
 		return nil, fmt.Errorf("connect to %s: %w", host, err)
 	}
-	udp, err := resolveUDP(ctx, c.cfg.LookupHost, host)
+	at, err := c.dialer.resolve(ctx, host)
 	if err != nil {
 		return nil, fmt.Errorf("connect to %s: %w", host, err)
 	}
-	c.gone.name(udp.AddrPort(), host) // record the address first, so that an ICMP error caused by the dial can be attributed to the host
-	c.quicDials.Add(1)
+	c.gone.name(host, at...) // record the address first, so that an ICMP error caused by the dial can be attributed to the host
 	secure := &tls.Config{MinVersion: tls.VersionTLS13, NextProtos: []string{alpn, alpnLimitAlerts}, ServerName: name, RootCAs: c.cfg.Roots, Time: c.cfg.Now}
 	if alpn == ALPNPlay {
 		c.mu.Lock()
 		secure.ClientSessionCache = c.host(host).session
 		c.mu.Unlock()
 	}
-	start := time.Now()
-	conn, err := c.quic.Dial(ctx, udp, secure, withSmallPackets(cfg)) // Dial sends no 0-RTT data, which could be replayed
+	cfg, starts := withSmallPackets(cfg), make([]time.Time, len(at))
+	conn, winner, err := c.dialer.race(ctx, host, at, func(ctx context.Context, i int, to net.Addr) (*quic.Conn, error) {
+		c.quicDials.Add(1)
+		starts[i] = time.Now()
+		return c.quic.Dial(ctx, to, secure, cfg) // Dial sends no 0-RTT data, which could be replayed
+	})
 	var alert *quic.TransportError
 	if errors.As(err, &alert) && alert.ErrorCode == alertNoApplicationProtocol {
 		return nil, fmt.Errorf("connect to %s for %s: %w: %w", host, alpn, ErrNotServed, err)
@@ -104,10 +107,11 @@ func (c *HTTPClient) dialQUIC(ctx context.Context, host, alpn string, cfg *quic.
 		return nil, fmt.Errorf("connect to %s: %w", host, busyError{})
 	}
 	if err != nil {
-		return nil, fmt.Errorf("connect to %s over QUIC: %w", host, cmp.Or(refusalIn(err), explain(err)))
+		return nil, fmt.Errorf("connect to %s over QUIC: %w", host, cmp.Or(refusalIn(err), err))
 	}
+	c.gone.name(host, at[winner])
 	c.throughUDP(host)
-	return &timedConn{conn, max(time.Since(start), 1)}, nil
+	return &timedConn{conn, max(time.Since(starts[winner]), 1)}, nil
 }
 
 func (l *Link) Read(p []byte) (int, error) {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net/netip"
 	"slices"
 	"sync"
 	"time"
@@ -106,30 +107,30 @@ func (m *Mesh) Close() error {
 
 func (m *Mesh) dial(ctx context.Context, key connKey) (*Conn, error) {
 	var conn *Conn
-	addr, err := m.resolve(ctx, key.peer)
+	addr, at, err := m.resolve(ctx, key.peer)
 	if err == nil {
-		conn, err = m.cfg.Endpoint.Dial(ctx, addr, key.alpn, WantNode(key.peer))
+		conn, err = m.cfg.Endpoint.dialAt(ctx, addr, at, key.alpn, WantNode(key.peer))
 	}
-	if err != nil && m.cfg.UseReturnPath {
-		return m.dialReturnPath(ctx, key, addr, err)
+	if err == nil {
+		m.gone.name(key.peer, conn.remote())
+	} else if m.cfg.UseReturnPath {
+		return m.dialReturnPath(ctx, key, at, err)
 	}
 	return conn, err
 }
 
-// resolve returns a node's advertised address as ip:port.
-func (m *Mesh) resolve(ctx context.Context, node string) (string, error) {
-	addr, err := m.cfg.Resolve(node)
-	if err != nil {
-		return "", fmt.Errorf("resolve node %s: %w", node, err)
+// resolve returns a node's advertised host:port, and the addresses to which it leads.
+func (m *Mesh) resolve(ctx context.Context, node string) (addr string, at []netip.AddrPort, err error) {
+	if addr, err = m.cfg.Resolve(node); err == nil {
+		at, err = m.cfg.Endpoint.dialer.resolve(ctx, addr)
 	}
-	udp, err := resolveUDP(ctx, m.cfg.Endpoint.cfg.LookupHost, addr)
 	if err != nil {
-		return "", fmt.Errorf("resolve node %s: %w", node, err)
+		return "", nil, fmt.Errorf("resolve node %s: %w", node, err)
 	}
 	// Record which node has this address before dialing, so that an ICMP "port
 	// unreachable" caused by the dial can be attributed to the node.
-	m.gone.name(udp.AddrPort(), node)
-	return udp.String(), nil
+	m.gone.name(node, at...)
+	return addr, at, nil
 }
 
 type connKey struct {

@@ -44,11 +44,7 @@ type probeReplies struct{ small, full atomic.Int32 }
 // replies are not authenticated, so the result is only for diagnosis.
 func (m *Mesh) DropsFullPackets(ctx context.Context, node string) bool {
 	e := m.cfg.Endpoint
-	addr, err := m.cfg.Resolve(node)
-	if err != nil {
-		return false
-	}
-	to, err := resolveUDP(ctx, e.cfg.LookupHost, addr)
+	_, at, err := m.resolve(ctx, node)
 	if err != nil {
 		return false
 	}
@@ -61,8 +57,10 @@ func (m *Mesh) DropsFullPackets(ctx context.Context, node string) bool {
 	probe[0] = kindProbe
 	copy(probe[1:], id[:])
 	for round := range probeRounds {
-		e.sendOutsideQUIC(probe, to)
-		e.sendOutsideQUIC(probe[:smallProbeBytes], to)
+		for _, to := range at {
+			e.sendOutsideQUIC(probe, net.UDPAddrFromAddrPort(to))
+			e.sendOutsideQUIC(probe[:smallProbeBytes], net.UDPAddrFromAddrPort(to))
+		}
 		pause := probePause
 		if round == 0 || round == probeRounds-1 {
 			pause = lastReplyWait

@@ -10,6 +10,7 @@ import (
 	"math/rand/v2"
 	"net"
 	"net/http"
+	"net/netip"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -154,6 +155,8 @@ type Cluster struct {
 	added    int // voters that joined after the founding
 	// dnsRefuses and dnsHangs make the nodes' lookups fail.
 	dnsRefuses, dnsHangs atomic.Bool
+	// dnsRecords, if set, turns a host's address into the response to a lookup.
+	dnsRecords atomic.Pointer[func(netip.Addr) []netip.Addr]
 	// storm makes all clients send duplicate requests.
 	storm atomic.Bool
 	// forcedGame, if set, is the game that all players must play.

@@ -19,11 +19,11 @@ func (c *Cluster) lookUp(ctx context.Context, _, host string) ([]netip.Addr, err
 	case c.dnsRefuses.Load():
 		return nil, &net.DNSError{Name: host, Err: "server misbehaving", IsTemporary: true}
 	}
-	ip, err := c.network.LookupHost(ctx, host)
-	if err != nil {
-		return nil, err
+	ips, err := c.network.LookupHost(ctx, host)
+	if records := c.dnsRecords.Load(); records != nil && err == nil {
+		ips = (*records)(ips[0])
 	}
-	return []netip.Addr{ip}, nil
+	return ips, err
 }
 
 // loseDNS breaks the resolver until heal is called, and makes the nodes lose all their connections.

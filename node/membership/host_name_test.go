@@ -23,7 +23,7 @@ func TestSim_DNSRecordFollowsLater(t *testing.T) {
 		addressOf := func(host string) string { return network.AddHost(host).String() + ":7400" }
 		var followed atomic.Bool
 		c.byName = true
-		c.lookup = func(ctx context.Context, host string) (netip.Addr, error) {
+		c.lookup = func(ctx context.Context, host string) ([]netip.Addr, error) {
 			if host == name && followed.Load() {
 				host = "new"
 			}

@@ -67,7 +67,7 @@ type Config struct {
 	// KeepGone is how long dead and left members stay listed. The default is one hour.
 	KeepGone time.Duration
 	// LookupHost resolves host names. If nil, the system's resolver is used.
-	LookupHost func(ctx context.Context, host string) (netip.Addr, error)
+	LookupHost func(ctx context.Context, host string) ([]netip.Addr, error)
 	// Now is the clock for Member.Since. If nil, time.Now is used.
 	Now func() time.Time
 	// Logger is optional. If nil, nothing is logged.
@@ -123,7 +123,9 @@ func New(cfg Config) (*Membership, error) {
 	cfg.ProbeInterval = cmp.Or(cfg.ProbeInterval, 500*time.Millisecond)
 	cfg.KeepGone = cmp.Or(cfg.KeepGone, time.Hour)
 	if cfg.LookupHost == nil {
-		cfg.LookupHost = lookupHost
+		cfg.LookupHost = func(ctx context.Context, host string) ([]netip.Addr, error) {
+			return net.DefaultResolver.LookupNetIP(ctx, "ip", host)
+		}
 	}
 	if cfg.Now == nil {
 		cfg.Now = time.Now
@@ -192,14 +194,6 @@ func (m *Membership) gossipConfig() *memberlist.Config {
 	c.DeadNodeReclaimTime = time.Second
 	c.Delegate, c.Events, c.Ping, c.Conflict = m.table, m.table, m.table, m.table
 	return c
-}
-
-func lookupHost(ctx context.Context, host string) (netip.Addr, error) {
-	addrs, err := net.DefaultResolver.LookupNetIP(ctx, "ip", host)
-	if err != nil {
-		return netip.Addr{}, fmt.Errorf("look up %s: %w", host, err)
-	}
-	return addrs[0].Unmap(), nil
 }
 
 // Members lists all known nodes by name, this one included.
@@ -366,14 +360,15 @@ func (m *Membership) joinBy(peer Peer) error {
 	if err != nil {
 		return fmt.Errorf("read mesh address: %w", err)
 	}
-	ip, err := m.cfg.LookupHost(m.ctx, host)
-	if err != nil {
-		return err
+	ips, err := m.cfg.LookupHost(m.ctx, host)
+	for _, ip := range ips {
+		_, failed := m.gossip.Join([]string{peer.Node + "/" + net.JoinHostPort(ip.Unmap().String(), port)})
+		if failed == nil {
+			return nil
+		}
+		err = errors.Join(err, failed)
 	}
-	if _, err := m.gossip.Join([]string{peer.Node + "/" + net.JoinHostPort(ip.String(), port)}); err != nil {
-		return fmt.Errorf("join: %w", err)
-	}
-	return nil
+	return fmt.Errorf("join through %s: %w", host, err)
 }
 
 // Leave announces a planned shutdown and waits up to timeout for the broadcast. Call

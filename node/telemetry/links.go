@@ -1,6 +1,7 @@
 package telemetry
 
 import (
+	"net/netip"
 	"sync"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -11,7 +12,7 @@ import (
 
 // linkMetrics have a series for each connected node.
 type linkMetrics struct {
-	roundTrip, loss, lossy, rate, copies, waiting, lookups, mtu *prometheus.GaugeVec
+	roundTrip, loss, lossy, rate, copies, waiting, lookups, addresses, mtu *prometheus.GaugeVec
 
 	mu    sync.Mutex
 	peers map[string]bool
@@ -26,8 +27,9 @@ func (l *linkMetrics) create() []prometheus.Collector {
 	l.copies = gauge("refused_copy", "1 if this node has refused a second process of a running voter in the last five minutes; absent otherwise.", "peer", "address")
 	l.waiting = gauge("waiting_process", "1 while a process of a voter waits for a peer to admit it; absent otherwise. Both report it, but only the peer knows its address.", "voter", "peer", "address")
 	l.lookups = gauge("lookup_failing", "1 while DNS lookups of a voter's host name or of this node's own fail; absent otherwise.", "host")
+	l.addresses = gauge("lookup_address", "1 for each IP address that this node knows for a voter's host name or for its own.", "host", "ip")
 	l.mtu = gauge("link_mtu_too_small", "1 while the path to a voter carries small packets but drops those of full size; absent otherwise.", "peer")
-	return []prometheus.Collector{l.roundTrip, l.loss, l.lossy, l.rate, l.copies, l.waiting, l.lookups, l.mtu}
+	return []prometheus.Collector{l.roundTrip, l.loss, l.lossy, l.rate, l.copies, l.waiting, l.lookups, l.addresses, l.mtu}
 }
 
 // Links sets the figures of this node's links, and removes those of nodes that are not listed.
@@ -63,8 +65,14 @@ func (m *Metrics) WaitingProcess(voter, peer, address string, waits bool) {
 	raiseIf(waits, m.links.waiting, voter, peer, address)
 }
 
-// LookupFailing sets whether the DNS lookups of a host name fail.
-func (m *Metrics) LookupFailing(host string, failing bool) { raiseIf(failing, m.links.lookups, host) }
+// LookedUp sets the addresses of a host name, and whether its DNS lookups fail.
+func (m *Metrics) LookedUp(host string, ips []netip.Addr, failing bool) {
+	raiseIf(failing, m.links.lookups, host)
+	m.links.addresses.DeletePartialMatch(prometheus.Labels{"host": host})
+	for _, ip := range ips {
+		raiseIf(true, m.links.addresses, host, ip.Unmap().String())
+	}
+}
 
 // MTUTooSmall sets whether the path to a node drops packets of full size.
 func (m *Metrics) MTUTooSmall(peer string, tooSmall bool) { raiseIf(tooSmall, m.links.mtu, peer) }

@@ -82,7 +82,7 @@ type rigConfig struct {
 	accept []string
 	// sockets of node and client; nil is loopback.
 	node, client net.PacketConn
-	lookup       func(context.Context, string) (netip.Addr, error)
+	lookup       func(context.Context, string) ([]netip.Addr, error)
 	idle         time.Duration
 }
 

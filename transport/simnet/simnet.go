@@ -118,16 +118,16 @@ func (n *Network) AddHost(name string) netip.Addr {
 }
 
 // LookupHost resolves a host's name, or an IP literal.
-func (n *Network) LookupHost(_ context.Context, name string) (netip.Addr, error) {
+func (n *Network) LookupHost(_ context.Context, name string) ([]netip.Addr, error) {
 	if ip, err := netip.ParseAddr(name); err == nil {
-		return ip, nil
+		return []netip.Addr{ip}, nil
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if h := n.hosts[name]; h != nil {
-		return h.ip, nil
+		return []netip.Addr{h.ip}, nil
 	}
-	return netip.Addr{}, fmt.Errorf("look up %s: no such host", name)
+	return nil, fmt.Errorf("look up %s: no such host", name)
 }
 
 // ListenPacket opens a socket on a host, and creates the host if necessary. Port 0

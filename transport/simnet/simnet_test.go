@@ -153,7 +153,7 @@ func TestNetwork_Sockets(t *testing.T) {
 		if receive(t, again) != 1 {
 			t.Error("a reopened socket receives nothing")
 		}
-		if ip, err := n.LookupHost(t.Context(), "b"); err != nil || ip != n.AddHost("b") {
+		if ip, err := n.LookupHost(t.Context(), "b"); err != nil || ip[0] != n.AddHost("b") {
 			t.Errorf("look-up: %s, %v", ip, err)
 		}
 	})

@@ -196,7 +196,7 @@ func (c *cluster) links() {
 			explained := c.waitsAmong(n.Name, m.GetNode()) || c.acrossCut(n.Name, m.GetNode()) || c.hasPathFault(n.Name, m.GetNode())
 			if c.answers(m.GetNode()) && !explained {
 				c.fail("network", fmt.Sprintf("%s cannot reach %s, although it responds to this command", n.Name, m.GetNode()),
-					fmt.Sprintf("allow UDP between them (%s) in both directions; `edgereel node check` tests this from a host", m.GetMeshAddress()))
+					fmt.Sprintf("allow UDP between them (%s) in both directions; `edgereel node check` tests this from a host", withIPs(n, m.GetMeshAddress())))
 			}
 		}
 	}

@@ -44,6 +44,18 @@ func (c *cluster) lookupFails(from Node, to string) (host string, fails bool) {
 	return host, err == nil && slices.Contains(from.Metrics.raised("edgereel_lookup_failing", "host"), host)
 }
 
+// withIPs adds to a host:port the IP addresses at which a node dials it.
+func withIPs(from Node, address string) string {
+	host, _, _ := net.SplitHostPort(address) // no series has an empty host
+	hosts, separator := from.Metrics.raised("edgereel_lookup_address", "host"), " at "
+	for i, ip := range from.Metrics.raised("edgereel_lookup_address", "ip") {
+		if hosts[i] == host {
+			address, separator = address+separator+ip, " or "
+		}
+	}
+	return address
+}
+
 // smallMTUs describes the paths that drop packets of full size. Unless end is empty, it must be one
 // of their two ends.
 func (c *cluster) smallMTUs(end string) (paths []string) {

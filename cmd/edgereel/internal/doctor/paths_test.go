@@ -81,6 +81,18 @@ func TestDoctor_NamesDNSAtTheFirstStart(t *testing.T) {
 	})
 }
 
+func TestDoctor_NamesTheIPAddressesOfAName(t *testing.T) {
+	tier.CI(t)
+	loopback.Simulate(t, func(t *testing.T) {
+		c := planCluster(t, threeRegions, nil).withHostNames().run(threeRegions)
+		for _, other := range []string{"eu-1", "ap-1"} {
+			c.faults.Store("cut "+c.address(other)+" "+c.address("us-1"), nil)
+		}
+		<-time.After(20 * time.Second)
+		c.match(c.doctor(), `allow UDP between them \(\w+-1\.test:\d+ at 10\.0\.0\.1\)`)
+	})
+}
+
 func TestDoctor_NamesASmallMTU(t *testing.T) {
 	tier.CI(t)
 	loopback.Simulate(t, func(t *testing.T) {

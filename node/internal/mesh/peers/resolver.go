@@ -37,8 +37,8 @@ type ResolverConfig struct {
 	// Lookup is like [net.Resolver.LookupNetIP], and must return when its context ends.
 	Lookup func(ctx context.Context, network, host string) ([]netip.Addr, error)
 	Store  Metadata
-	// Report is told whether the lookups of a host name fail.
-	Report func(host string, failing bool)
+	// Report is told the addresses of a host name, and whether its lookups fail.
+	Report func(host string, ips []netip.Addr, failing bool)
 	Log    *slog.Logger
 }
 
@@ -81,13 +81,9 @@ func NewResolver(cfg ResolverConfig) *Resolver {
 	return r
 }
 
-// LookupHost returns the address at which to dial a host.
-func (r *Resolver) LookupHost(ctx context.Context, host string) (netip.Addr, error) {
-	ips, err := r.lookup(ctx, host, knownWait, unknownWait)
-	if err != nil {
-		return netip.Addr{}, err
-	}
-	return ips[0].Unmap(), nil
+// LookupHost returns the addresses at which to dial a host.
+func (r *Resolver) LookupHost(ctx context.Context, host string) ([]netip.Addr, error) {
+	return r.lookup(ctx, host, knownWait, unknownWait)
 }
 
 // LookupOwn waits longer than LookupHost, because a node announces the result for as long as it runs.
@@ -152,7 +148,7 @@ func (r *Resolver) finish(record *hostRecord, ips []netip.Addr, err error) (warn
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	close(record.running)
-	if err == nil && !slices.Equal(ips, record.IPs) {
+	if ips = withOtherFamilies(ips, record.IPs); err == nil && !slices.Equal(ips, record.IPs) {
 		record.IPs = ips
 		r.wake()
 	}
@@ -167,6 +163,15 @@ func (r *Resolver) finish(record *hostRecord, ips []netip.Addr, err error) (warn
 	return true
 }
 
+// withOtherFamilies appends the known addresses of the families that a response lacks, because a
+// lookup succeeds even if its A or its AAAA query has failed. IPv4 addresses in IPv6 form count as
+// a third family, because they can come from either query.
+func withOtherFamilies(response, known []netip.Addr) []netip.Addr {
+	return slices.Concat(response, slices.DeleteFunc(slices.Clone(known), func(old netip.Addr) bool {
+		return slices.ContainsFunc(response, func(ip netip.Addr) bool { return ip.Is4() == old.Is4() && ip.Is4In6() == old.Is4In6() })
+	}))
+}
+
 func (r *Resolver) wake() {
 	select {
 	case r.changed <- struct{}{}:
@@ -175,8 +180,8 @@ func (r *Resolver) wake() {
 }
 
 // Meet learns a member's address from gossip, so that this node can follow it without DNS. Only a
-// changed announcement replaces a known address, because a member that started before its DNS
-// record had moved keeps announcing the old one.
+// changed announcement goes before the known addresses, because a member that started before its
+// DNS record had moved keeps announcing the old one. They stay, because it may be unreachable.
 func (r *Resolver) Meet(m membership.Member) {
 	host, named := hostName(m.Mesh)
 	if !named || m.Self || discardPrefix.Contains(m.IP) {
@@ -189,7 +194,7 @@ func (r *Resolver) Meet(m membership.Member) {
 		return
 	}
 	if len(record.IPs) == 0 || record.Announced.IsValid() {
-		record.IPs = []netip.Addr{m.IP}
+		record.IPs = append([]netip.Addr{m.IP}, slices.DeleteFunc(slices.Clone(record.IPs), func(ip netip.Addr) bool { return ip.Unmap() == m.IP })...)
 	}
 	record.Announced = m.IP
 	r.wake()
@@ -207,14 +212,14 @@ func hostName(address string) (host string, named bool) {
 func (r *Resolver) Run(ctx context.Context, addresses func() (watched, others []string)) {
 	tick := time.NewTicker(refreshEvery)
 	defer tick.Stop()
-	reported := map[string]bool{}
+	var reported map[string]hostRecord
 	for refresh := true; ; {
 		watched, others := addresses()
-		failing, value, err := r.review(hostNames(watched), hostNames(others), refresh)
-		for _, host := range slices.Concat(slices.Collect(maps.Keys(reported)), slices.Collect(maps.Keys(failing))) {
-			r.cfg.Report(host, failing[host])
+		records, value, err := r.review(hostNames(watched), hostNames(others), refresh)
+		for _, host := range slices.Concat(slices.Collect(maps.Keys(reported)), slices.Collect(maps.Keys(records))) {
+			r.cfg.Report(host, records[host].IPs, records[host].err != nil)
 		}
-		reported = failing
+		reported = records
 		if _, stored := r.cfg.Store.Mark(hostsKey); err == nil && (stored || string(value) != "{}") {
 			err = r.cfg.Store.SetMark(hostsKey, value)
 		}
@@ -241,8 +246,8 @@ func hostNames(addresses []string) (hosts []string) {
 	return hosts
 }
 
-// review returns the watched hosts whose last lookup failed, and the value to store.
-func (r *Resolver) review(watched, others []string, refresh bool) (failing map[string]bool, value []byte, err error) {
+// review returns copies of the watched hosts' records, and the value to store.
+func (r *Resolver) review(watched, others []string, refresh bool) (records map[string]hostRecord, value []byte, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if refresh {
@@ -250,19 +255,17 @@ func (r *Resolver) review(watched, others []string, refresh bool) (failing map[s
 			return !slices.Contains(watched, host) && !slices.Contains(others, host)
 		})
 	}
-	failing = map[string]bool{}
+	records = map[string]hostRecord{}
 	for _, host := range watched {
 		if refresh {
 			r.start(host)
 		}
-		if r.record(host).err != nil {
-			failing[host] = true
-		}
+		records[host] = *r.record(host)
 	}
 	if value, err = json.Marshal(r.hosts); err != nil {
-		return failing, nil, fmt.Errorf("encode the addresses: %w", err)
+		return records, nil, fmt.Errorf("encode the addresses: %w", err)
 	}
-	return failing, value, nil
+	return records, value, nil
 }
 
 // Close ends the running lookups.

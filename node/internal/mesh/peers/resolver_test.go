@@ -5,6 +5,8 @@ import (
 	"errors"
 	"log/slog"
 	"net/netip"
+	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -19,7 +21,7 @@ type nameWorld struct {
 	*Resolver
 	t     *testing.T
 	marks sync.Map
-	// response is an IP address, "refuse" or "hang".
+	// response is a list of IP addresses, "refuse" or "hang".
 	response atomic.Value
 	failing  atomic.Bool
 	stop     func()
@@ -41,11 +43,19 @@ func (w *nameWorld) serve(ctx context.Context, _, _ string) ([]netip.Addr, error
 	if response == "hang" {
 		<-ctx.Done()
 	}
-	ip, err := netip.ParseAddr(response)
-	if err != nil {
-		return nil, errors.New("no response")
+	if ips := addresses(response); ips != nil {
+		return ips, nil
 	}
-	return []netip.Addr{ip}, nil
+	return nil, errors.New("no response")
+}
+
+func addresses(list string) (ips []netip.Addr) {
+	for _, text := range strings.Fields(list) {
+		if ip, err := netip.ParseAddr(text); err == nil {
+			ips = append(ips, ip)
+		}
+	}
+	return ips
 }
 
 // restart also sets what DNS responds from now on.
@@ -55,7 +65,7 @@ func (w *nameWorld) restart(response string, watched ...string) {
 		w.stop()
 	}
 	w.response.Store(response)
-	r := NewResolver(ResolverConfig{Lookup: w.serve, Store: w, Report: func(_ string, failing bool) { w.failing.Store(failing) }, Log: slog.New(slog.DiscardHandler)})
+	r := NewResolver(ResolverConfig{Lookup: w.serve, Store: w, Report: func(_ string, _ []netip.Addr, failing bool) { w.failing.Store(failing) }, Log: slog.New(slog.DiscardHandler)})
 	ctx, cancel := context.WithCancel(w.t.Context())
 	var running sync.WaitGroup
 	running.Go(func() { r.Run(ctx, func() (_, _ []string) { return watched, nil }) })
@@ -63,13 +73,13 @@ func (w *nameWorld) restart(response string, watched ...string) {
 	synctest.Wait()
 }
 
-// want checks a lookup, which must fail if ip is empty.
-func (w *nameWorld) want(ip string, within time.Duration) {
+// want checks a lookup, which must fail if ips is empty.
+func (w *nameWorld) want(ips string, within time.Duration) {
 	w.t.Helper()
 	began := time.Now()
 	got, err := w.LookupHost(w.t.Context(), "b")
-	if want, _ := netip.ParseAddr(ip); got != want || (err == nil) != want.IsValid() || time.Since(began) > within {
-		w.t.Errorf("got %v, %v after %s; want %q within %s", got, err, time.Since(began), ip, within)
+	if !slices.Equal(got, addresses(ips)) || (err == nil) != (ips != "") || time.Since(began) > within {
+		w.t.Errorf("got %v, %v after %s; want %q within %s", got, err, time.Since(began), ips, within)
 	}
 }
 
@@ -121,6 +131,30 @@ func TestResolver_FollowsGossipWithoutDNS(t *testing.T) {
 		meet("10.0.0.1")
 		w.want("10.0.0.2", 0)
 		meet("10.0.0.3")
-		w.want("10.0.0.3", 0)
+		w.want("10.0.0.3 10.0.0.2", 0)
+		meet("10.0.0.2")
+		w.want("10.0.0.2 10.0.0.3", 0)
+		w.response.Store("10.0.0.2")
+		w.want("10.0.0.2", 0)
+	})
+}
+
+func TestResolver_HalfAResponseKeepsTheOtherFamily(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := &nameWorld{t: t}
+		defer func() { w.stop() }()
+		w.marks.Store(hostsKey, []byte(`{"b":{"ips":["2001:db8::1","10.0.0.1"],"announced":"10.0.0.1"}}`)) // as v0.8.0 stores it
+		for _, step := range [][2]string{
+			{"refuse", "2001:db8::1 10.0.0.1"},
+			{"2001:db8::2", "2001:db8::2 10.0.0.1"},
+			{"10.0.0.2 10.0.0.3", "10.0.0.2 10.0.0.3 2001:db8::2"},
+			{"2001:db8::3 10.0.0.4", "2001:db8::3 10.0.0.4"},
+			{"::ffff:10.0.0.9", "::ffff:10.0.0.9 2001:db8::3 10.0.0.4"},
+		} {
+			w.restart(step[0], "b:1")
+			w.want(step[1], 0)
+			w.restart("refuse", "b:1")
+			w.want(step[1], 0)
+		}
 	})
 }
