@@ -69,8 +69,9 @@ command asks for an omitted --as unless you pass --yes. Only a dry run needs nei
 
 Player blocks, the player directory, releases and keys come from the end of the backup,
 even with --time. Later payments, rounds and grants are listed in DIR/undone-*.csv; see
-docs/reference/reconcile.md. Open rounds are frozen. All old tokens become invalid, except
-those of the brands with --keep-credentials; see docs/operate/disasters.md.
+docs/reference/reconcile.md. Money that was paid out later is reserved, and open rounds are
+frozen. All old tokens become invalid, except those of the brands with --keep-credentials;
+see docs/operate/disasters.md.
 
 With --area, the cluster keeps its ID, and the result has only that area's voters. Stop
 them first. The other areas must be running, with a quorum of the registry.
@@ -367,9 +368,9 @@ func printStops(table io.Writer, result *restore.Result) {
 func (b *backupRestore) printResult(out io.Writer, r *restoreReport, plan provision.Plan) error {
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	printStops(table, r.Restored)
-	var wallets, blocks, erasures, frozen int
+	var wallets, blocks, erasures int
 	for _, s := range r.Restored.Shards {
-		wallets, blocks, erasures, frozen = wallets+s.AddedWallets, blocks+s.AddedBlocks, erasures+s.AddedErasures, frozen+s.FrozenRounds
+		wallets, blocks, erasures = wallets+s.AddedWallets, blocks+s.AddedBlocks, erasures+s.AddedErasures
 	}
 	fmt.Fprintf(table, "\nEpoch %d adds %d empty wallets, %d block operations and %d erasures from the newest state.\n", r.Restored.Epoch, wallets, blocks, erasures)
 	printMissing(table, r.Backup)
@@ -380,76 +381,6 @@ func (b *backupRestore) printResult(out io.Writer, r *restoreReport, plan provis
 	if err := errors.Join(table.Flush(), r.Cluster.write(out)); err != nil {
 		return err
 	}
-	b.printNextSteps(table, r, plan, frozen)
+	b.printNextSteps(table, r)
 	return table.Flush()
-}
-
-func (b *backupRestore) printNextSteps(table io.Writer, r *restoreReport, plan provision.Plan, frozen int) {
-	isCopy := !b.isTakeover()
-	if isCopy {
-		fmt.Fprintln(table, "\nTo use the test copy:\n  - Issue tokens for your tests: edgereel cluster issue-token --help")
-	} else {
-		fmt.Fprintln(table, "\nBefore players return:")
-		if b.KeepCredentials {
-			fmt.Fprintf(table, "  - The brands keep their tokens and CA certificate. Repeat any revocation since %s.\n", restore.TimeText(r.Backup.RestorePointMS))
-			fmt.Fprintln(table, "  - Issue new tokens for administrators, auditors and studios: edgereel cluster issue-token --help")
-		} else {
-			fmt.Fprintln(table, "  - Issue new tokens for all clients, and send them out with ca/ca.pem: edgereel cluster issue-token --help")
-		}
-		b.printReconciliationSteps(table, r)
-	}
-	if b.isTakeover() {
-		fmt.Fprintln(table, "  - Invite any edge that is not listed above: edgereel cluster invite --help")
-		fmt.Fprintln(table, "  - Each node's wrap-key.txt is next to its keys. If you used a key provider, set it again: edgereel node wrap --help")
-	}
-	for _, cluster := range r.Restored.HistoryIn {
-		fmt.Fprintf(table, "  - Check that the voters can read the backup of %s (restored_from in node.yaml), and keep it.\n", cluster)
-	}
-	if r.Backup.NeedsHistoryCommand {
-		fmt.Fprintln(table, "  - Start adding the omitted journal: edgereel backup history --help")
-	}
-	if frozen > 0 {
-		fmt.Fprintf(table, "  - Resolve the frozen rounds (%d): edgereel round list\n", frozen)
-	}
-	for _, operator := range r.Restored.HeldJackpots {
-		fmt.Fprintf(table, "  - Check the pots (docs/reference/reconcile.md), then run: edgereel operator set %s --resume-jackpots --reason TEXT\n", operator)
-	}
-	switch held := strings.Join(r.Restored.HeldOperators, ", "); {
-	case held == "":
-	case isCopy:
-		fmt.Fprintf(table, "A test copy never calls a casino's wallet, so these seamless operators take no bets: %s.\n", held)
-	default:
-		printHeldOutboxes(table, r.Restored.HeldOperators, plan)
-	}
-}
-
-func printHeldOutboxes(out io.Writer, operators []string, plan provision.Plan) {
-	fmt.Fprintf(out, `These seamless operators are held, so they take no bets and send no wins: %s.
-Once the old cluster has stopped, do this for each (docs/casino/seamless-wallet.md):
-`, strings.Join(operators, ", "))
-	for _, operator := range operators {
-		if !hasWallet(plan, operator) {
-			fmt.Fprintf(out, "  - Add %s to seamless_wallets in each voter's node.yaml.\n", operator)
-		}
-	}
-	fmt.Fprint(out, `  - Resume it: edgereel operator set OPERATOR --resume-outbox --reason TEXT
-  - Compare the casino's transactions with the ledger: edgereel operator reconcile --help
-`)
-}
-
-// printReconciliationSteps lists what the operators must book again. A test copy needs none of it.
-func (b *backupRestore) printReconciliationSteps(table io.Writer, r *restoreReport) {
-	fmt.Fprintf(table, "  - Have the operators repeat their payments and blocks since %s.\n", restore.TimeText(r.Backup.RestorePointMS))
-	if n := r.Restored.UndoneCash; n > 0 {
-		fmt.Fprintf(table, "  - Cancel the undone payments (%d) that must not return, and repeat the others: edgereel wallet rebook %s\n", n, filepath.Join(b.Out, restore.UndoneCashFile))
-	}
-	if n := r.Restored.UndoneRounds; n > 0 {
-		fmt.Fprintf(table, "  - Review the undone rounds (%d): %s\n", n, filepath.Join(b.Out, restore.UndoneRoundsFile))
-	}
-	if n := r.Restored.UndoneGrants; n > 0 {
-		fmt.Fprintf(table, "  - Repeat the undone grants and cancellations of free rounds (%d): %s\n", n, filepath.Join(b.Out, restore.UndoneGrantsFile))
-	}
-	if n := r.Restored.UnclaimedWallets; n > 0 {
-		fmt.Fprintf(table, "  - After that, settle the blocked wallets without a player (%d): %s\n", n, filepath.Join(b.Out, restore.UnclaimedFile))
-	}
 }

@@ -132,9 +132,9 @@ func (b *backupRestore) printAreaOutline(out io.Writer, job *restore.AreaJob, ha
 func (b *backupRestore) printAreaResult(out io.Writer, r *restoreReport, plan provision.Plan) error {
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	printStops(table, r.Restored)
-	frozen, fromSurvivors := 0, uint64(0)
+	var fromSurvivors uint64
 	for _, s := range r.Restored.Shards {
-		frozen, fromSurvivors = frozen+s.FrozenRounds, fromSurvivors+s.SurvivorOps
+		fromSurvivors += s.SurvivorOps
 	}
 	if fmt.Fprintf(table, "\nThese shards continue in epoch %d.\n", r.Restored.Epoch); fromSurvivors > 0 {
 		fmt.Fprintf(table, "The survivors have added %d operations to the backup's.\n", fromSurvivors)
@@ -144,19 +144,11 @@ func (b *backupRestore) printAreaResult(out io.Writer, r *restoreReport, plan pr
 	for _, n := range plan.Nodes {
 		fmt.Fprintf(table, "  %s\t%s\n", n.Public, provision.Folder(b.Out).Node(n.Node))
 	}
-	fmt.Fprintf(table, "\nBefore the players of area %s return:\n", b.Area)
-	b.printReconciliationSteps(table, r)
+	b.printReopening(table, r, "Before the players of area "+b.Area+" return", "The casinos keep their tokens. Their players must launch their games again.")
 	if lost := r.Restored.LostLimits; len(lost) > 0 {
 		fmt.Fprintf(table, "  - These wallets have lost the amount of a loss limit, which is now one minor unit: %s. Have the operators set it again; the increase takes 24 hours.\n", strings.Join(lost, ", "))
 	}
 	fmt.Fprintln(table, "  - Jackpots keep running. If a brand has any, check for lost prizes once the nodes run: docs/reference/restore.md#one-area")
-	if frozen > 0 {
-		fmt.Fprintf(table, "  - Resolve the frozen rounds (%d): edgereel round list\n", frozen)
-	}
-	fmt.Fprintln(table, "  - Each node's wrap-key.txt is next to its keys. If you used a key provider, set it again: edgereel node wrap --help")
-	if held := r.Restored.HeldOperators; len(held) > 0 {
-		fmt.Fprintf(table, "  - In this area, these seamless operators take no bets and send no wins: %s. For each, run: edgereel operator set OPERATOR --resume-outbox --reason TEXT\n", strings.Join(held, ", "))
-	}
 	return table.Flush()
 }
 

@@ -77,12 +77,6 @@ func (b *backupRestore) printOmitted(out io.Writer, job *restore.Job, plan provi
 	return err
 }
 
-func hasWallet(plan provision.Plan, operator string) bool {
-	return slices.ContainsFunc(plan.Nodes, func(n provision.Node) bool {
-		return slices.ContainsFunc(n.Config.SeamlessWallets, func(w config.SeamlessWallet) bool { return w.Operator == operator })
-	})
-}
-
 // printHostNeeds lists what the nodes' settings name and no backup contains.
 func printHostNeeds(out io.Writer, plan provision.Plan) {
 	needs := map[string]string{}

@@ -6,14 +6,13 @@ import (
 
 	"github.com/edgereel/edgereel/internal/backup/lineage"
 	"github.com/edgereel/edgereel/internal/backup/restore"
-	"github.com/edgereel/edgereel/internal/cluster/provision"
 )
 
 func TestBackupRestore_NextStepsFitTheRole(t *testing.T) {
 	report := &restoreReport{Restored: &restore.Result{UndoneCash: 1, HeldOperators: []string{"acme-se"}}}
 	for _, role := range []*lineage.Role{new(lineage.Takeover), new(lineage.Copy)} {
 		var out strings.Builder
-		(&backupRestore{As: role}).printNextSteps(&out, report, provision.Plan{}, 0)
+		(&backupRestore{As: role}).printNextSteps(&out, report)
 		isCopy := *role == lineage.Copy
 		for text, want := range map[string]bool{"acme-se": true, "players return": !isCopy, "payments": !isCopy, "--resume-outbox": !isCopy, "never calls": isCopy} {
 			if strings.Contains(out.String(), text) != want {

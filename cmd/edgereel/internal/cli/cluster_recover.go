@@ -202,10 +202,9 @@ Then, on the administrator's machine:
   4. Join the other nodes with empty data directories: edgereel cluster invite --help
      Without keys.authority, give each the new cluster id and a certificate, and run:
        edgereel cluster join --config FILE
-  5. Resolve the frozen rounds: edgereel round resolve
-  6. Resume any seamless operators: edgereel operator set OPERATOR --resume-outbox --reason TEXT
-  7. Check and resume any jackpots: edgereel operator set OPERATOR --resume-jackpots --reason TEXT
-`, report.Node, report.To, report.Kept, r.Config)
+  5. Have the casinos repeat their calls from shortly before the failure.
+  6. %[5]s
+`, report.Node, report.To, report.Kept, r.Config, doctorStep)
 	return err
 }
 

@@ -59,7 +59,7 @@ func (c *cluster) pools(found *edgereelv1.ListJackpotsResponse) {
 		switch check := "jackpot " + j.GetPool().GetId() + " of " + j.GetOperator(); j.GetStatus() {
 		case jackpot.StatusHeld:
 			c.warn(check, "it has been held since a restore, so its games are played without it",
-				"unless this is a test copy, reconcile its pots and run `edgereel operator set "+j.GetOperator()+" --resume-jackpots`; see docs/casino/promotions.md")
+				"unless this is a test copy, check its pots with `edgereel operator jackpots list` and run `edgereel operator set "+j.GetOperator()+" --resume-jackpots --reason TEXT`; see docs/reference/reconcile.md#jackpots")
 		case jackpot.StatusPaused:
 			c.warn(check, "it is paused, so its games are played without it", "to resume it, remove `paused` from the operator's catalogue")
 		case jackpot.StatusActive:

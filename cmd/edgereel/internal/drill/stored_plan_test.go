@@ -86,7 +86,7 @@ func TestTakeover_NeedsNoPlan(t *testing.T) {
 		run(t, cli.ExitUsage, l.command("restore", "--as", "copy", "--yes")...)
 		moved := t.TempDir()
 		steps, outline := run(t, 0, l.copy(t).command("restore", "--as", "takeover", "--plan", l.plan(t, "moved"), "--out", moved, "--yes")...)
-		wantTexts(t, outline+steps, "local_bytes", casino.URL, "afterwards: eu-edge.", "Add nova to seamless_wallets")
+		wantTexts(t, outline+steps, "local_bytes", casino.URL, "afterwards: eu-edge.")
 		// A script for v0.4.0 appends the sections that its plan could not have.
 		file := provision.Folder(moved).Config("eu")
 		check(t, os.WriteFile(file, append(must(os.ReadFile(file))(t), "storage: {}\ntelemetry: {}\nseamless_wallets: []\n"...), 0o600))
@@ -98,7 +98,7 @@ func TestTakeover_NeedsNoPlan(t *testing.T) {
 		steps, outline = run(t, 0, l.command("restore", "--as", "takeover", "--out", next, "--yes")...)
 		t.Log(outline, steps)
 		wantTexts(t, steps, casino.KeyFile, "--resume-outbox", "node wrap")
-		if strings.Contains(steps, "Add nova") || strings.Contains(outline, "lacks these settings") {
+		if strings.Contains(outline, "lacks these settings") {
 			t.Error("the restore asks for settings that it has restored")
 		}
 		if keys := l.reader(t, "prod").Keys; strings.Contains(string(keys.Settings)+string(keys.Plan), casinoKey) {

@@ -1,0 +1,44 @@
+package shardsettings_test
+
+import (
+	"testing"
+
+	"github.com/edgereel/edgereel/internal/cluster/shardsettings"
+	"github.com/edgereel/edgereel/internal/testkit/samplesettings"
+	"github.com/edgereel/edgereel/wallet"
+)
+
+func TestLostClaims(t *testing.T) {
+	lookup, first, second := wallet.Hash{0, 1}, wallet.ID{1}, wallet.ID{2}
+	open := func(id wallet.ID) wallet.Op {
+		return &wallet.OpenWallet{Operator: "shop", Currency: "EUR", Wallet: id, Entry: &wallet.EntryCopy{Lookup: lookup, Identity: id[:]}}
+	}
+	claim := &wallet.Claim{Operator: "shop", Currency: "EUR", Wallet: first, Lookup: lookup}
+	closing, erase := &wallet.CloseWallet{Wallet: first, Restored: true}, &wallet.Erase{Wallet: first, Lookup: lookup}
+	for name, c := range map[string]struct {
+		directory, home []wallet.Op
+		want            wallet.ID
+	}{
+		"nothing is lost":                     {[]wallet.Op{claim}, []wallet.Op{open(first)}, first},
+		"the claim is lost":                   {nil, []wallet.Op{open(first)}, first},
+		"the claim and its erasure are lost":  {nil, []wallet.Op{open(first), closing}, wallet.ID{}},
+		"the wallet has lost its closing":     {[]wallet.Op{claim, erase}, []wallet.Op{open(first)}, wallet.ID{}},
+		"an erased player's return is lost":   {[]wallet.Op{claim}, []wallet.Op{open(first), closing, open(second)}, second},
+		"another wallet has taken the player": {[]wallet.Op{claim}, []wallet.Op{open(first), open(second)}, first},
+	} {
+		directory, home := samplesettings.Shard(t), samplesettings.Shard(t)
+		samplesettings.Apply(t, directory, append([]wallet.Op{&wallet.Operator{Operator: "shop"}}, c.directory...)...)
+		samplesettings.Apply(t, home, append([]wallet.Op{&wallet.Operator{Operator: "shop"}}, c.home...)...)
+		states := []*wallet.Shard{directory, home}
+		erasures, err := shardsettings.FindErasures(states, states)
+		if err != nil {
+			t.Fatal(err)
+		}
+		lost := shardsettings.LostClaims(map[uint32]*wallet.Shard{1: directory, 2: home}, []uint32{1})
+		ops, err := shardsettings.Missing(directory, shardsettings.Settings{Erasures: erasures[directory], Claims: lost[1]}, wallet.Meta{})
+		samplesettings.Apply(t, directory, ops...)
+		if got, _ := directory.Claimed(lookup); got != c.want || err != nil || len(lost[2]) != 0 {
+			t.Errorf("%s: the player has the wallet %s, want %s: %v", name, got, c.want, err)
+		}
+	}
+}
