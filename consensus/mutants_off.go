@@ -9,6 +9,7 @@ import "github.com/edgereel/edgereel/wallet"
 const (
 	mutantStaleRead           = false
 	mutantRestoreWithoutEpoch = false
+	mutantReusedEpoch         = false
 	mutantBlindTransfer       = false
 	mutantBlindComparison     = false
 	mutantGapAtStop           = false

@@ -12,6 +12,7 @@ import (
 var (
 	mutantStaleRead           bool
 	mutantRestoreWithoutEpoch bool
+	mutantReusedEpoch         bool
 	mutantBlindTransfer       bool
 	mutantBlindComparison     bool
 	mutantGapAtStop           bool
@@ -25,6 +26,7 @@ func Mutants() map[string]*bool {
 		"early-acknowledgement": &strictraft.EarlyAcknowledgement,
 		"stale-read":            &mutantStaleRead,
 		"restore-without-epoch": &mutantRestoreWithoutEpoch,
+		"reused-epoch":          &mutantReusedEpoch,
 		"blind-transfer":        &mutantBlindTransfer,
 		"mixed-call":            &strictraft.MixedCall,
 		"beside-loop":           &strictraft.BesideLoop,

@@ -207,7 +207,11 @@ func (p *proposer) opening(ctx context.Context, clocksMS []int64) (ops []wallet.
 			ops = append(ops, &wallet.Genesis{Meta: meta, Cluster: p.cfg.Cluster, Shard: p.cfg.Shard, Epoch: 1})
 		}
 		if p.group.machine.recovered(head) && !mutantRestoreWithoutEpoch {
-			ops = append(ops, &wallet.NewEpoch{Meta: meta, Cluster: p.cfg.Cluster, Epoch: max(head.Epoch+1, p.cfg.RecoveredEpoch)})
+			epoch := max(head.Epoch+1, p.cfg.RecoveredEpoch)
+			if mutantReusedEpoch {
+				epoch = head.Epoch + 1
+			}
+			ops = append(ops, &wallet.NewEpoch{Meta: meta, Cluster: p.cfg.Cluster, Epoch: epoch})
 		}
 		if p.cfg.Bootstrap != nil {
 			extra = p.cfg.Bootstrap(s)

@@ -12,7 +12,8 @@
 //
 // A node that is built with the same tag enables the mutant that $CHAOS_MUTANT names.
 // TestLong_Mutants in package experiment uses that to test `edgereel-chaos run`.
-// Only that test finds the mutant false-refusal, so All does not list it.
+// Only that test finds the mutant false-refusal, so All does not list it. Nor does it list
+// reused-epoch and dropped-block, which TestLong_RecoveryTestsFindMutants covers.
 //
 // # Adding a mutant
 //

@@ -43,6 +43,24 @@ func TestLong_KeyFileModelFindsMutants(t *testing.T) {
 	}
 }
 
+// No simulation recovers a cluster from replaced disks.
+func TestLong_RecoveryTestsFindMutants(t *testing.T) {
+	tier.Long(t)
+	for _, c := range []struct{ mutant, test, dir string }{
+		{"reused-epoch", "TestEpochs_RecoveriesFollowARestoredAreaAndEachOther", "../../node/internal/cluster/rebalance"},
+		{"dropped-block", "TestBlockPlayer_ReachesAWalletThatIsAhead", "../../node/gateway"},
+	} {
+		inputs.Packages(t, "-tags=mutants", c.dir)
+		for mutant, want := range map[string]string{c.mutant: "--- FAIL: ", mutants.None: "--- PASS: "} {
+			cmd := exec.CommandContext(t.Context(), "go", "test", "-tags=mutants", "-count=1", "-v", "-run="+c.test, c.dir)
+			cmd.Env = append(cmd.Environ(), "CHAOS_MUTANT="+mutant)
+			if out, err := cmd.CombinedOutput(); !strings.Contains(string(out), want+c.test) {
+				t.Errorf("with the mutant %s: %v\n%s", mutant, err, out)
+			}
+		}
+	}
+}
+
 // TestLong_Hunt hunts two mutants and
 // one that was tamed: what nobody finds must be told.
 func TestLong_Hunt(t *testing.T) {

@@ -5,6 +5,7 @@ package sim
 import (
 	"maps"
 
+	"github.com/edgereel/edgereel/node/gateway"
 	"github.com/edgereel/edgereel/node/leader"
 	"github.com/edgereel/edgereel/node/membership"
 	"github.com/edgereel/edgereel/node/registry"
@@ -18,5 +19,6 @@ func Mutants() map[string]*bool {
 	maps.Copy(all, membership.Mutants())
 	maps.Copy(all, leader.Mutants())
 	maps.Copy(all, registry.Mutants())
+	maps.Copy(all, gateway.Mutants())
 	return all
 }

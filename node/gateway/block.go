@@ -207,7 +207,7 @@ func (o blocker) enforce(
 	ctx context.Context, home router.Shard, player string, order *edgereelv1.PlayerOrder, before *edgereelv1.FindPlayerResponse, known []claimed,
 ) (wallets []*edgereelv1.BlockedWallet, later *edgereelv1.FindPlayerResponse, err error) {
 	wallets, newer, err := o.spread(ctx, player, order, known)
-	if err != nil || len(newer) == 0 || order.GetCopy() == nil {
+	if err != nil || len(newer) == 0 || order.GetCopy() == nil || mutantDroppedBlock {
 		return wallets, nil, err
 	}
 	ahead := newestCopy(newer, make([]error, len(newer)))

@@ -1,0 +1,6 @@
+//go:build !mutants
+
+package gateway
+
+// This flag guards a deliberate bug, which a normal build compiles out. See package chaos/mutants.
+const mutantDroppedBlock = false

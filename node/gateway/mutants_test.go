@@ -1,0 +1,16 @@
+//go:build mutants
+
+package gateway_test
+
+import (
+	"os"
+
+	"github.com/edgereel/edgereel/node/gateway"
+)
+
+// See TestLong_RecoveryTestsFindMutants in package chaos/mutants.
+func init() {
+	if on := gateway.Mutants()[os.Getenv("CHAOS_MUTANT")]; on != nil {
+		*on = true
+	}
+}
