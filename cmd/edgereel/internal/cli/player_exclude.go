@@ -56,7 +56,7 @@ func (p *playerExclude) Run(ctx context.Context, std *streams) error {
 		return err
 	}
 	defer closeClient(c)
-	operator := func() *client.Operator { return c.Operator(file.OperatorToken) } // one for each goroutine
+	operator := c.Operator(file.OperatorToken)
 	// A failed comparison must not keep the players from being excluded.
 	matches, err := matchPlayers(ctx, operator, ids)
 	if err != nil && (p.DryRun || ctx.Err() != nil) {

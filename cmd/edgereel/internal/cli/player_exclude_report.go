@@ -46,7 +46,7 @@ type listedPlayer struct {
 }
 
 // matchPlayers returns one element for each id. After an error, some of them are nil.
-func matchPlayers(ctx context.Context, operator func() *client.Operator, ids []string) ([]*edgereelv1.PlayerMatch, error) {
+func matchPlayers(ctx context.Context, operator *client.Operator, ids []string) ([]*edgereelv1.PlayerMatch, error) {
 	const idsPerCall = 400 // so many of the longest ids fit into a request
 	const concurrentCalls = 4
 	matches, listID := make([]*edgereelv1.PlayerMatch, len(ids)), rand.Text()
@@ -55,7 +55,7 @@ func matchPlayers(ctx context.Context, operator func() *client.Operator, ids []s
 	for first := 0; first < len(ids); first += idsPerCall {
 		part := ids[first:min(first+idsPerCall, len(ids))]
 		calls.Go(func() error {
-			res, err := operator().MatchPlayers(ctx, &edgereelv1.MatchPlayersRequest{Players: part, ListId: listID})
+			res, err := operator.MatchPlayers(ctx, &edgereelv1.MatchPlayersRequest{Players: part, ListId: listID})
 			if err == nil && len(res.GetMatches()) != len(part) {
 				return fmt.Errorf("the node compared %d of %d ids", len(res.GetMatches()), len(part))
 			}

@@ -21,7 +21,7 @@ const singleBlocks = 32
 
 // excluder places the same block on many players.
 type excluder struct {
-	operator func() *client.Operator
+	operator *client.Operator
 	// block names no player. All players share its idempotency key, whose scope is one player.
 	block   *edgereelv1.BlockPlayerRequest
 	singles chan struct{}
@@ -32,7 +32,7 @@ type excluder struct {
 }
 
 // exclude blocks the players, and notes which of them have no wallet at that time.
-func (p *playerExclude) exclude(ctx context.Context, std *streams, operator func() *client.Operator, players []listedPlayer, untilMS int64) error {
+func (p *playerExclude) exclude(ctx context.Context, std *streams, operator *client.Operator, players []listedPlayer, untilMS int64) error {
 	e := &excluder{
 		operator: operator, singles: make(chan struct{}, singleBlocks),
 		block: &edgereelv1.BlockPlayerRequest{Key: rand.Text(), Person: p.Person, Reason: p.Reason, BlockId: p.ID, UntilMs: untilMS, SelfExclusion: true},
@@ -58,7 +58,7 @@ func (e *excluder) sendList(ctx context.Context, players []listedPlayer) error {
 	for _, player := range players {
 		req.Players = append(req.Players, player.id)
 	}
-	res, err := e.operator().BlockPlayer(ctx, req)
+	res, err := e.operator.BlockPlayer(ctx, req)
 	if err != nil && client.EffectOf(err) != client.NotApplied {
 		return err
 	}
@@ -81,7 +81,7 @@ func (e *excluder) sendOne(ctx context.Context, player *listedPlayer) error {
 	}
 	req := proto.CloneOf(e.block)
 	req.Player = player.id
-	res, err := e.operator().BlockPlayer(ctx, req)
+	res, err := e.operator.BlockPlayer(ctx, req)
 	if err != nil {
 		if err = fmt.Errorf("%w (player %q)", err, player.id); client.CodeOf(err) != "block_exists" {
 			e.outage.CompareAndSwap(nil, &err)

@@ -13,7 +13,7 @@ import (
 // negative verdict. outcome is a sentence that says what the command has done all the same.
 func reachedNobody(ctx context.Context, out io.Writer, file *clusterfile.File, c *client.Client, player, outcome string) error {
 	fmt.Fprintf(out, "%+q has no wallet in the cluster of %s. %s\n", player, file.Path, outcome)
-	matches, _ := matchPlayers(ctx, func() *client.Operator { return c.Operator(file.OperatorToken) }, []string{player}) // only a hint
+	matches, _ := matchPlayers(ctx, c.Operator(file.OperatorToken), []string{player}) // only a hint
 	for _, other := range matches[0].GetSimilar() {
 		fmt.Fprintf(out, "Did you mean %+q, who has a wallet?\n", other)
 	}

@@ -62,7 +62,7 @@ func (w *walletRebook) Run(ctx context.Context, std *streams) error {
 	if err != nil {
 		return err
 	}
-	operator := func() *client.Operator { return conn.Operator(file.OperatorToken) } // one for each goroutine
+	operator := conn.Operator(file.OperatorToken)
 	report := &rebookReport{Schema: 1, Operator: claims.Operator, DryRun: w.DryRun}
 	due, err := report.findDue(ctx, operator, rows)
 	if err == nil && !w.DryRun {
@@ -99,14 +99,14 @@ func (w *walletRebook) read(stdin io.Reader) ([]reconcile.UndonePayment, error) 
 
 // findDue counts the rows, and returns the outstanding ones by wallet. It rejects an id that the
 // ledger has not reserved, such as 7 for 007, which would be booked as a second payment.
-func (r *rebookReport) findDue(ctx context.Context, operator func() *client.Operator, rows []reconcile.UndonePayment) (map[string][]reconcile.UndonePayment, error) {
+func (r *rebookReport) findDue(ctx context.Context, operator *client.Operator, rows []reconcile.UndonePayment) (map[string][]reconcile.UndonePayment, error) {
 	found := make([]*edgereelv1.LookUpTransactionResponse, len(rows))
 	calls, ctx := errgroup.WithContext(ctx)
 	calls.SetLimit(bulkCalls)
 	for i, p := range rows {
 		if p.Operator == r.Operator {
 			calls.Go(func() (err error) {
-				if found[i], err = operator().LookUpTransaction(ctx, &edgereelv1.LookUpTransactionRequest{Wallet: p.Wallet, TransactionId: p.TransactionID}); err != nil {
+				if found[i], err = operator.LookUpTransaction(ctx, &edgereelv1.LookUpTransactionRequest{Wallet: p.Wallet, TransactionId: p.TransactionID}); err != nil {
 					return fmt.Errorf("line %d: %w", p.Line, err)
 				}
 				return nil
@@ -139,7 +139,7 @@ func (r *rebookReport) findDue(ctx context.Context, operator func() *client.Oper
 }
 
 // rebookAll stops at the first failure, because a wallet's later payments may depend on that one.
-func rebookAll(ctx context.Context, operator func() *client.Operator, due map[string][]reconcile.UndonePayment) error {
+func rebookAll(ctx context.Context, operator *client.Operator, due map[string][]reconcile.UndonePayment) error {
 	calls, failed := errgroup.WithContext(ctx)
 	calls.SetLimit(bulkCalls)
 	for _, payments := range due {
@@ -148,7 +148,7 @@ func rebookAll(ctx context.Context, operator func() *client.Operator, due map[st
 				if failed.Err() != nil { // calls in flight finish, so that their outcome is known
 					return errors.New("the command was interrupted: repeat it to book the rest")
 				}
-				if _, err := rebook(ctx, operator(), p); err != nil {
+				if _, err := rebook(ctx, operator, p); err != nil {
 					return fmt.Errorf("line %d: %w", p.Line, err)
 				}
 				noteChange(ctx)
