@@ -54,7 +54,7 @@ type RecoverOptions struct {
 	From []string
 	// AllowMissing lets the recovery succeed even if no surviving node has a required
 	// game module or rotated key, which it always does if From is empty. It also accepts
-	// disks that a restore has replaced.
+	// disks that a restore has replaced, or that are behind the backup.
 	AllowMissing bool
 	// SegmentRecords is the journal's segment size, or 0 for the default.
 	SegmentRecords uint32

@@ -54,7 +54,7 @@ func newBlockedPlayer(t *testing.T) *blockedPlayer {
 	p.wallet = wallet.ID{7}
 	lookup := wallet.Hash(keys.Lookup("acme", "ann", "EUR"))
 	p.apply(int(lookup[0]), &wallet.Claim{Operator: "acme", Currency: "EUR", Lookup: lookup, Wallet: p.wallet})
-	p.apply(int(p.wallet.Slot()), &wallet.OpenWallet{Operator: "acme", Currency: "EUR", Wallet: p.wallet})
+	p.apply(p.wallet.Slot(), &wallet.OpenWallet{Operator: "acme", Currency: "EUR", Wallet: p.wallet})
 	return p
 }
 
@@ -66,14 +66,14 @@ func (p *blockedPlayer) apply(slot int, op wallet.Op) {
 }
 
 func (p *blockedPlayer) inWallet() (state wallet.BlockState) {
-	p.shards[p.slots.Of(int(p.wallet.Slot())).ID].View(func(sh *wallet.Shard) { state, _ = sh.WalletBlock(p.wallet) })
+	p.shards[p.slots.Of(p.wallet.Slot()).ID].View(func(sh *wallet.Shard) { state, _ = sh.WalletBlock(p.wallet) })
 	return state
 }
 
 // runAhead gives only the wallet a freeze, under a number of an epoch that the directory has lost.
 func (p *blockedPlayer) runAhead() {
 	list := append(p.inWallet().Records, wallet.BlockRecord{ID: "lost", NeedsID: true, Blocked: wallet.BlockedPlay | wallet.BlockedWithdraw})
-	p.apply(int(p.wallet.Slot()), &wallet.Block{Meta: wallet.Meta{Reason: "r"}, Wallet: p.wallet, Key: "lost", Person: "ben", Number: wallet.OrderNumber(2, 50), Copy: &list})
+	p.apply(p.wallet.Slot(), &wallet.Block{Meta: wallet.Meta{Reason: "r"}, Wallet: p.wallet, Key: "lost", Person: "ben", Number: wallet.OrderNumber(2, 50), Copy: &list})
 }
 
 // want makes a call, after which the wallet and both directories must have these blocks.

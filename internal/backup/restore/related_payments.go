@@ -66,8 +66,9 @@ func (r *run) readRelatedPayments(ctx context.Context, from *source, s *shard, j
 		}
 		if backup.DefectOf(err) != "" {
 			r.relatives.noteUnread("shard %d of cluster %s has unreadable operations up to sequence %d, so any payments among them are not reserved", s.Shard, from.Cluster, lastSeq)
-			return nil
-		} else if err != nil {
+			break
+		}
+		if err != nil {
 			return err
 		}
 		s.relatedPayments, lastSeq = append(s.relatedPayments, found...), first-1

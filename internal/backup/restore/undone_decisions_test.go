@@ -37,7 +37,9 @@ func TestDecisions_CancelledFreeRoundsStayCancelled(t *testing.T) {
 			GrantID: name, Games: []string{"lines"}, StakeMinor: 10, Rounds: 5, ExpiresAtMS: decisionsMS + 3_600_000,
 		}}
 	}
-	cancel := func(name string) wallet.Op { return &wallet.CancelFreeRounds{Operator: "acme", Wallet: id, GrantID: name} }
+	cancel := func(name string) wallet.Op {
+		return &wallet.CancelFreeRounds{Operator: "acme", Wallet: id, GrantID: name}
+	}
 	s := shardWithGame(t, &wallet.OpenWallet{Operator: "acme", Currency: "EUR", Wallet: id}, grant("earlier"), depositOf(id, "in"))
 	file := wallet.KeyFile{Keys: 1, Digest: sha256.Sum256(s.state.Shard.NextKeyFile(1))}
 	if err := testRun().apply(s, &wallet.OffloadKeys{File: file}); err != nil {

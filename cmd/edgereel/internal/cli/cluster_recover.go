@@ -21,7 +21,7 @@ type clusterRecover struct {
 	Config       string         `help:"The configuration of the stopped node, on this machine." required:"" placeholder:"FILE" type:"path"`
 	To           string         `help:"Id of the new cluster. Without it, the command only inspects the data directory." placeholder:"CLUSTER"`
 	From         []string       `help:"The data directory of another stopped survivor, copied or mounted on this machine. Repeatable." placeholder:"DIR" type:"path" sep:"none"`
-	AllowMissing bool           `help:"Continue even if a restore has replaced these disks or, with --from, if no survivor has a rotated key or the module of a running game."`
+	AllowMissing bool           `help:"Continue even if the backup has operations that these disks lack, if a restore has replaced them or, with --from, if no survivor has a rotated key or the module of a running game."`
 	Area         string         `help:"Recover only this area, while the others keep playing. It needs --identity." placeholder:"AREA"`
 	Identity     string         `help:"With --area, the file with the backup's private key." placeholder:"FILE" type:"path"`
 	Cluster      string         `help:"With --area, the administrators' cluster file or name (default: $$EDGEREEL_CLUSTER)." placeholder:"FILE" type:"path"`

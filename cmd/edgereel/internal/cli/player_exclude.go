@@ -8,7 +8,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/edgereel/edgereel/client"
 )
 
 type playerExclude struct {

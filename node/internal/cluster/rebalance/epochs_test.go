@@ -85,6 +85,21 @@ func TestEpochs_RestoresAndRecoveriesFollowEachOther(t *testing.T) {
 	})
 }
 
+func TestRecovery_RefusesADiskThatIsBehindTheBackup(t *testing.T) {
+	run(t, 2, func(c *cluster) {
+		b := c.startBackup()
+		b.backUp()
+		c.stop("ap1")
+		c.commitOp(1, &wallet.OpenWallet{Operator: "acme", Currency: "EUR", Wallet: wallet.ID{1}})
+		b.backUp()
+		c.stop("eu1", "us1")
+		if r, err := node.RecoverFrom(c.Context(), c.configs["eu1"], "whole", node.RecoverOptions{From: []string{c.configs["us1"].Data}, SegmentRecords: 16}); err != nil || len(r.Missing) != 0 {
+			c.Fatalf("the current disks give %+v: %v", r, err)
+		}
+		c.recoverReplaced("of shard 1, which the backup has")
+	})
+}
+
 func (b *backedUp) signer() string {
 	r, err := backup.Open(b.Context(), b.restore.ReaderConfig)
 	b.must(err)

@@ -1,6 +1,7 @@
 package rebuild
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -27,7 +28,7 @@ func (cfg *Config) dataDirs() []string { return append([]string{cfg.Node.Data}, 
 func (cfg *Config) readLineage(ctx context.Context) (tree lineage.Tree, missing []string) {
 	tree, err := cfg.readTarget(ctx)
 	if err != nil {
-		missing = []string{fmt.Sprintf("the backup target's records of earlier restores (%v)", err)}
+		missing = []string{fmt.Sprintf("the backup target's records of earlier restores and later operations (%v)", err)}
 	}
 	for _, dir := range cfg.dataDirs() {
 		own, _ := lineage.Load(dir) // nor must a damaged file
@@ -51,7 +52,30 @@ func (cfg *Config) readTarget(ctx context.Context) (lineage.Tree, error) {
 	defer func() { _ = store.Close() }() // only read
 	ctx, cancel := context.WithTimeout(ctx, targetTimeout)
 	defer cancel()
-	return (&lineage.Target{Store: store, Signer: backup.SignerOf(keys.View().SharedKeys().Directory.BackupSigningKey())}).Read(ctx)
+	t := &lineage.Target{Store: store, Signer: backup.SignerOf(keys.View().SharedKeys().Directory.BackupSigningKey())}
+	tree, err := t.Read(ctx)
+	if err != nil {
+		return tree, err
+	}
+	return tree, cfg.readBackupEnds(ctx, t)
+}
+
+// readBackupEnds notes how far each shard can be restored. The heads that say so are not encrypted.
+func (cfg *Config) readBackupEnds(ctx context.Context, t *lineage.Target) error {
+	backups, err := t.Backups(ctx)
+	cfg.backupEnds = lineage.Positions{}
+	for _, series := range backups[cfg.Node.Cluster] {
+		for _, s := range cfg.Sources {
+			head, headErr := series.Head(ctx, s.Group)
+			if !errors.Is(headErr, backup.ErrMissingManifest) {
+				err = cmp.Or(err, headErr)
+			}
+			if headErr == nil && head.RestorableMS() != 0 {
+				cfg.backupEnds[s.Group] = max(cfg.backupEnds[s.Group], head.Seq)
+			}
+		}
+	}
+	return err
 }
 
 // checkID rejects an ID that is known from a restore. The new cluster would inherit that role, and
@@ -66,7 +90,7 @@ func (cfg *Config) checkID(tree lineage.Tree) error {
 }
 
 // chooseEpoch sets the epoch of all shards (PROTOCOL 22). It refuses disks that a restore has
-// replaced, or describes what they lack if that is allowed.
+// replaced or that are behind the backup, or describes what they lack if that is allowed.
 func (cfg *Config) chooseEpoch(tree lineage.Tree, shards map[uint32]*wallet.Shard) (missing []string, _ error) {
 	if successor := tree.ReplacedBy(cfg.Node.Cluster); successor != "" {
 		missing = append(missing, fmt.Sprintf("the payments and blocks of cluster %s, which has taken over from %s", successor, cfg.Node.Cluster))
@@ -75,6 +99,8 @@ func (cfg *Config) chooseEpoch(tree lineage.Tree, shards map[uint32]*wallet.Shar
 	for _, id := range slices.Sorted(maps.Keys(shards)) {
 		if area := tree.AreaOf(cfg.Node.Cluster, id); shards[id].Head().Epoch < area.Epoch {
 			missing = append(missing, fmt.Sprintf("the payments and blocks of shard %d since area %s was restored on other disks", id, area.Name))
+		} else if own, end := shards[id].Head().Seq, cfg.backupEnds[id]; own < end {
+			missing = append(missing, fmt.Sprintf("sequences %d to %d of shard %d, which the backup has", own+1, end, id))
 		}
 		epoch, err := shardsettings.HighestEpoch(shards[id])
 		if err != nil {
@@ -83,7 +109,7 @@ func (cfg *Config) chooseEpoch(tree lineage.Tree, shards map[uint32]*wallet.Shar
 		shown = max(shown, epoch)
 	}
 	if len(missing) > 0 && !cfg.AllowReplaced {
-		return nil, fmt.Errorf("the new cluster would lack %s: recover from the newer disks, or use `edgereel backup restore`; if both are lost, pass --allow-missing", missing[0])
+		return nil, fmt.Errorf("the new cluster would lack %s: recover from newer disks, or use `edgereel backup restore`; to accept the loss, pass --allow-missing", missing[0])
 	}
 	cfg.epoch = tree.NextEpoch(shown)
 	return missing, nil

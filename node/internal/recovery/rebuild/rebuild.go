@@ -68,7 +68,7 @@ type Config struct {
 	// AllowMissing lets the rebuild succeed even if a game module or a rotated key
 	// cannot be found.
 	AllowMissing bool
-	// AllowReplaced lets it succeed with disks that a restore has replaced.
+	// AllowReplaced lets it succeed with disks that a restore has replaced, or that are behind the backup.
 	AllowReplaced  bool
 	LogKind        storage.LogKind
 	SegmentRecords uint32
@@ -81,6 +81,7 @@ type Config struct {
 
 	// Prepare sets these. epoch is that of the new shards, and lostKeyFiles describes what they lack.
 	epoch        uint32
+	backupEnds   lineage.Positions
 	lostKeyFiles []string
 }
 
