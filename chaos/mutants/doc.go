@@ -13,7 +13,8 @@
 // A node that is built with the same tag enables the mutant that $CHAOS_MUTANT names.
 // TestLong_Mutants in package experiment uses that to test `edgereel-chaos run`.
 // Only that test finds the mutant false-refusal, so All does not list it. Nor does it list
-// reused-epoch and dropped-block, which TestLong_RecoveryTestsFindMutants covers.
+// reused-epoch and dropped-block, which TestLong_RecoveryTestsFindMutants covers, or
+// unreserved-payout and forgotten-unblock, which TestLong_DisastersModelFindsMutants covers.
 //
 // # Adding a mutant
 //

@@ -3,6 +3,8 @@ package mutants_test
 import (
 	"context"
 	"os/exec"
+	"path/filepath"
+	"regexp"
 	"runtime"
 	"strings"
 	"testing"
@@ -57,6 +59,29 @@ func TestLong_RecoveryTestsFindMutants(t *testing.T) {
 			if out, err := cmd.CombinedOutput(); !strings.Contains(string(out), want+c.test) {
 				t.Errorf("with the mutant %s: %v\n%s", mutant, err, out)
 			}
+		}
+	}
+}
+
+// The model of disasters finds each mutant with its fixed seeds, and passes without one.
+func TestLong_DisastersModelFindsMutants(t *testing.T) {
+	tier.Long(t)
+	const dir = "../../cmd/edgereel/internal/drill"
+	inputs.Packages(t, "-tags=mutants", "-test", dir)
+	binary := filepath.Join(t.TempDir(), "drill.test")
+	if out, err := exec.CommandContext(t.Context(), "go", "test", "-c", "-tags=mutants", "-o", binary, dir).CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	for mutant, want := range map[string]string{
+		"":                  `--- PASS: TestDisasters_Model `,
+		"unreserved-payout": `reservedMinor:0 .*, want\n.*reservedMinor:[1-9]`,
+		"forgotten-unblock": `replay: (un)?block .*\n.*(has the blocks|the call has failed)`,
+		"reused-epoch":      `starts epoch \d+, although`,
+	} {
+		cmd := exec.CommandContext(t.Context(), binary, "-test.run=^TestDisasters_Model$", "-test.v", "-test.parallel=1")
+		cmd.Dir, cmd.Env = dir, append(cmd.Environ(), "CHAOS_MUTANT="+mutant)
+		if out, err := cmd.CombinedOutput(); (err == nil) != (mutant == "") || !regexp.MustCompile(want).Match(out) {
+			t.Errorf("with the mutant %q, want %s: %v\n%s", mutant, want, err, out)
 		}
 	}
 }
