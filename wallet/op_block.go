@@ -210,6 +210,8 @@ type block struct {
 	seq, number uint64
 	// closed is true after CloseWallet, which replaces the player's blocks.
 	closed bool
+	// closedMS is when an erasure closed the wallet. It is 0 before version 12, and if a restore did.
+	closedMS int64
 }
 
 // late reports whether the state is newer than o, or already equals its copy.
@@ -414,6 +416,7 @@ const (
 	blockHasRecords  = 0x80
 	blockClosed      = 0x40
 	blockHasRequests = 0x20
+	blockHasClosedMS = 0x10
 )
 
 func (b *block) pack(w *writer) {
@@ -427,6 +430,9 @@ func (b *block) pack(w *writer) {
 	if len(b.requests) != 0 {
 		first |= blockHasRequests
 	}
+	if b.closedMS != 0 {
+		first |= blockHasClosedMS
+	}
 	w.byte(first)
 	w.uint(b.tokens)
 	w.uint(b.seq)
@@ -437,11 +443,14 @@ func (b *block) pack(w *writer) {
 	if len(b.requests) != 0 {
 		b.requests.encode(w)
 	}
+	if b.closedMS != 0 {
+		w.int(b.closedMS)
+	}
 }
 
 func (b *block) unpack(r *reader) {
 	first := r.byte()
-	b.legacy, b.tokens, b.seq, b.number = Blocked(first&^(blockHasRecords|blockClosed|blockHasRequests)), r.uint(), r.uint(), r.uint()
+	b.legacy, b.tokens, b.seq, b.number = Blocked(first&^(blockHasRecords|blockClosed|blockHasRequests|blockHasClosedMS)), r.uint(), r.uint(), r.uint()
 	b.closed = first&blockClosed != 0
 	r.set(b.seq != 0)
 	if first&blockHasRecords != 0 {
@@ -450,5 +459,9 @@ func (b *block) unpack(r *reader) {
 	}
 	if first&blockHasRequests != 0 {
 		b.requests = r.blockRequests()
+	}
+	if first&blockHasClosedMS != 0 {
+		b.closedMS = r.int()
+		r.set(b.closedMS != 0)
 	}
 }

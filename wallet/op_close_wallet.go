@@ -49,6 +49,9 @@ func (o *CloseWallet) apply(s *Shard) (*Result, error) {
 		return s.unchanged(o, s.walletResult(a)), nil
 	}
 	a.block = &block{closed: true, tokens: a.block.state().Tokens + 1, seq: s.seq + 1}
+	if s.version >= versionReplay && !o.Restored {
+		a.block.closedMS = s.nowMS
+	}
 	s.dropClaimCopy(a.id)
 	if a.seamless() {
 		box := outboxOf(a)
@@ -117,6 +120,14 @@ func (s *Shard) checkSettled(a *account) error {
 func (s *Shard) Closed(id ID) bool {
 	a := s.account(id)
 	return a != nil && a.block.isClosed()
+}
+
+// ClosedMS returns the shard time at which an erasure closed a wallet, or 0 if that is unknown.
+func (s *Shard) ClosedMS(id ID) int64 {
+	if a := s.account(id); a != nil && a.block != nil {
+		return a.block.closedMS
+	}
+	return 0
 }
 
 func (b *block) isClosed() bool { return b != nil && b.closed }

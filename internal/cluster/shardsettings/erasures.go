@@ -18,17 +18,9 @@ type Erasures struct {
 // and deletes its claim in another, and either step in one of the newest states implies both
 // (PROTOCOL 52). erased lists further wallets that are known to be erased.
 func FindErasures(shards, newest []*wallet.Shard, erased ...wallet.ID) (map[*wallet.Shard]Erasures, error) {
-	closed, claimed := map[wallet.ID]bool{}, map[wallet.ID]bool{}
+	closed, claimed := closedWallets(newest), map[wallet.ID]bool{}
 	for _, id := range erased {
 		closed[id] = true
-	}
-	for _, sh := range newest {
-		_ = sh.ScanWallets(func(id wallet.ID) error { // only the callback can fail
-			if sh.Closed(id) {
-				closed[id] = true
-			}
-			return nil
-		})
 	}
 	claims := map[*wallet.Shard][]wallet.Erase{}
 	for _, sh := range shards {
@@ -57,6 +49,33 @@ func FindErasures(shards, newest []*wallet.Shard, erased ...wallet.ID) (map[*wal
 		lacking[sh] = found
 	}
 	return lacking, nil
+}
+
+// closedWallets returns the closed wallets, and their players' other ones whose shards end before
+// that erasure. A wallet that was still open after it has received a deposit, and stays open.
+func closedWallets(newest []*wallet.Shard) map[wallet.ID]bool {
+	closed := map[wallet.ID]bool{}
+	for _, sh := range newest {
+		_ = sh.ScanWallets(func(id wallet.ID) error { // only the callback can fail
+			if !sh.Closed(id) {
+				return nil
+			}
+			closed[id] = true
+			closedMS := sh.ClosedMS(id)
+			_, siblings := sh.SharedLimits(id)
+			for _, sibling := range siblings {
+				outlasted := func(home *wallet.Shard) bool {
+					_, exists := home.WalletBlock(sibling.Wallet)
+					return exists && home.Head().TimeMS >= closedMS
+				}
+				if closedMS != 0 && !slices.ContainsFunc(newest, outlasted) {
+					closed[sibling.Wallet] = true
+				}
+			}
+			return nil
+		})
+	}
+	return closed
 }
 
 func missingErasures(sh *wallet.Shard, want Erasures, meta wallet.Meta) (ops []wallet.Op) {

@@ -12,8 +12,9 @@ import (
 // founding shard of each slot, which holds the entries of the operators without an area.
 func LostClaims(newest map[uint32]*wallet.Shard, founders []uint32) map[uint32][]wallet.Claim {
 	states := slices.Collect(maps.Values(newest))
+	closed := closedWallets(states)
 	isErased := func(id wallet.ID) bool {
-		return slices.ContainsFunc(states, func(sh *wallet.Shard) bool { return sh.Closed(id) || sh.Unlinked(id) })
+		return closed[id] || slices.ContainsFunc(states, func(sh *wallet.Shard) bool { return sh.Unlinked(id) })
 	}
 	lost := map[uint32][]wallet.Claim{}
 	for _, id := range slices.Sorted(maps.Keys(newest)) {

@@ -42,3 +42,33 @@ func TestLostClaims(t *testing.T) {
 		}
 	}
 }
+
+func TestFindErasures_CoverThePlayersOtherWallets(t *testing.T) {
+	const erasedMS = 1_800_000_000_000
+	euros, dollars := wallet.ID{1}, wallet.ID{2}
+	shardAt := func(timeMS int64, id wallet.ID, ops ...wallet.Op) *wallet.Shard {
+		sh := samplesettings.Shard(t)
+		samplesettings.Apply(t, sh, append([]wallet.Op{
+			&wallet.Clock{Meta: wallet.Meta{Reason: "test"}, ReadingsMS: []int64{timeMS}}, &wallet.Operator{Operator: "shop"},
+			&wallet.OpenWallet{Operator: "shop", Currency: "EUR", Wallet: id, Entry: &wallet.EntryCopy{Lookup: wallet.Hash{0, id[0]}}},
+		}, ops...)...)
+		return sh
+	}
+	erasing := shardAt(erasedMS, euros,
+		&wallet.SyncLimits{Wallet: euros, Siblings: []wallet.SharedLimits{{Sibling: wallet.Sibling{Wallet: dollars, Currency: "USD"}}}},
+		&wallet.CloseWallet{Meta: wallet.Meta{Actor: "ann"}, Wallet: euros, Approver: "ben"})
+	erasing, err := wallet.Restore(erasing.Snapshot())
+	if err != nil {
+		t.Fatal(err)
+	}
+	// In a shard that ends later, a deposit has overtaken the erasure.
+	for endMS, erased := range map[int64]bool{erasedMS - 1: true, erasedMS + 1: false} {
+		other := shardAt(endMS, dollars)
+		states := []*wallet.Shard{erasing, other}
+		found, err := shardsettings.FindErasures(states, states)
+		lost := shardsettings.LostClaims(map[uint32]*wallet.Shard{1: erasing, 2: other}, []uint32{1})
+		if err != nil || (len(found[other].Wallets) == 1) != erased || (len(lost[1]) == 0) != erased {
+			t.Errorf("a shard that ends %d ms later closes %v, and gets the claims %v: %v", endMS-erasedMS, found[other].Wallets, lost, err)
+		}
+	}
+}
