@@ -118,6 +118,13 @@ func (b *newestBlocks) tighten(other *newestBlocks) {
 		}
 		// Tokens counts blocks, so a higher count proves a block that this cluster never saw.
 		unseen := theirs.unseen || theirs.Number > ours.Number || theirs.Tokens > ours.Tokens
+		// An unblock that is not taken must count as new when the operator repeats it.
+		keepsLifted := slices.ContainsFunc(ours.Records, func(own wallet.BlockRecord) bool {
+			return !slices.ContainsFunc(theirs.Records, func(r wallet.BlockRecord) bool { return r.ID == own.ID })
+		})
+		if keepsLifted {
+			theirs.Requests = nil
+		}
 		added := slices.DeleteFunc(theirs.Records, func(r wallet.BlockRecord) bool {
 			// A self-exclusion counts whatever the numbers say, since lifting one keeps its record.
 			return !unseen && !r.SelfExclusion || slices.ContainsFunc(ours.Records, func(own wallet.BlockRecord) bool { return covers(own, r) })

@@ -18,6 +18,7 @@ func (r *run) carryForward(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	r.dropUntrustedCalls()
 	if err := r.startEpoch(ctx, blocks); err != nil {
 		return err
 	}
@@ -36,8 +37,10 @@ func (r *run) carryForward(ctx context.Context) error {
 		if err := r.carryPlayerBlocks(s, blocks.players); err != nil {
 			return err
 		}
-		unclaimed[slices.Index(r.shards, s)], err = r.carryWallets(ctx, s, claims[s.Shard])
-		return err
+		if unclaimed[slices.Index(r.shards, s)], err = r.carryWallets(ctx, s, claims[s.Shard]); err != nil {
+			return err
+		}
+		return r.retryDecisions(s)
 	})
 	if err != nil {
 		return err
@@ -67,7 +70,7 @@ func (r *run) startEpoch(ctx context.Context, blocks *newestBlocks) error {
 	}
 	merged := shardsettings.Merge(all...)
 	merged.Version = max(merged.Version, blocks.version, wallet.VersionOf(&wallet.UndonePayment{}))
-	if slices.ContainsFunc(r.shards, func(s *shard) bool { return s.Undone > 0 || len(s.relatedPayments) > 0 }) {
+	if slices.ContainsFunc(r.shards, func(s *shard) bool { return s.Undone > 0 || len(s.relatedCalls) > 0 }) {
 		// Undone debits must be reserved before the cluster serves, also if it holds an upgrade.
 		merged.Version = max(merged.Version, wallet.VersionOf(&wallet.SetLimits{Undone: true}))
 	}

@@ -57,7 +57,7 @@ func (r *run) listUndone(ctx context.Context) error {
 				}
 				return errors.Join(r.reservePayment(s, op, res), rounds.add(op, res), decisions.add(op, res))
 			})
-			if err = errors.Join(err, rounds.finish(), r.reserveRelatedPayments(s)); err != nil {
+			if err = errors.Join(err, rounds.finish(), r.carryRelatedCalls(s, decisions)); err != nil {
 				return fmt.Errorf("shard %d: %w", s.Shard, err)
 			}
 			undone.Payments, undone.Rounds = append(undone.Payments, s.undonePayments()...), append(undone.Rounds, rounds.totals...)

@@ -26,8 +26,10 @@ type shard struct {
 	newestJournal *storage.Journal
 
 	checkedPlayers int
-	// relatedPayments holds the payments that related clusters have booked in this shard.
-	relatedPayments []booking
+	// relatedCalls holds the payments and decisions of this shard in related clusters.
+	relatedCalls []relatedCall
+	// refusedDecisions holds those that the blocks of the restored time have refused.
+	refusedDecisions [][]wallet.Op
 	// undoneBlocks holds the undone blocks and unblocks of each wallet.
 	undoneBlocks map[wallet.ID]wallet.BlockRequests
 	// endedEpoch is the epoch of ShardSeq, in the restore of an area.

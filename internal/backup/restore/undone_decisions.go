@@ -2,6 +2,7 @@ package restore
 
 import (
 	"errors"
+	"slices"
 
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -24,6 +25,10 @@ type grantKey struct {
 func (r *run) newDecisions(s *shard) *decisions {
 	s.undoneBlocks = map[wallet.ID]wallet.BlockRequests{}
 	return &decisions{run: r, shard: s, grants: map[grantKey]wallet.Op{}, approvals: map[wallet.ItemID]wallet.Op{}}
+}
+
+func isDecision(op wallet.Op) bool {
+	return slices.Contains([]wallet.Kind{wallet.KindSetLimits, wallet.KindGrantFreeRounds, wallet.KindCancelFreeRounds, wallet.KindSettleItem}, op.Kind())
 }
 
 func (d *decisions) add(op wallet.Op, res *wallet.Result) error {
@@ -50,17 +55,31 @@ func (d *decisions) add(op wallet.Op, res *wallet.Result) error {
 	return nil
 }
 
-// repeat applies the operations that are not nil. A refusal means that there is nothing to cancel or
-// settle in the restored state.
+// repeat applies the operations that are not nil.
 func (d *decisions) repeat(id wallet.ID, ops ...wallet.Op) error {
-	err := d.run.openUndoneWallet(d.shard, id)
-	for _, op := range ops {
-		if op != nil && err == nil {
-			err = d.run.apply(d.shard, op)
-		}
+	if err := d.run.openUndoneWallet(d.shard, id); err != nil {
+		return err
 	}
-	if _, refused := errors.AsType[*wallet.Refusal](err); refused {
-		return nil
+	return d.run.applyDecision(d.shard, slices.DeleteFunc(ops, func(op wallet.Op) bool { return op == nil }))
+}
+
+// applyDecision ignores a refusal, because the restored state then has nothing to cancel or settle.
+func (r *run) applyDecision(s *shard, ops []wallet.Op) error {
+	err := r.apply(s, ops...)
+	refusal, refused := errors.AsType[*wallet.Refusal](err)
+	if !refused {
+		return err
+	}
+	if refusal.Code == wallet.CodePlayerBlocked {
+		s.refusedDecisions = append(s.refusedDecisions, ops)
+	}
+	return nil
+}
+
+// retryDecisions runs once the wallets have their newest blocks.
+func (r *run) retryDecisions(s *shard) (err error) {
+	for _, ops := range s.refusedDecisions {
+		err = errors.Join(err, r.applyDecision(s, ops))
 	}
 	return err
 }

@@ -2,6 +2,7 @@ package restore
 
 import (
 	"crypto/sha256"
+	"errors"
 	"testing"
 
 	"github.com/edgereel/edgereel/wallet"
@@ -45,7 +46,16 @@ func TestDecisions_CancelledFreeRoundsStayCancelled(t *testing.T) {
 	if err := testRun().apply(s, &wallet.OffloadKeys{File: file}); err != nil {
 		t.Fatal(err)
 	}
+	block := func(key string, what wallet.Blocked) wallet.Op {
+		return &wallet.Block{Meta: wallet.Meta{Reason: "test"}, Wallet: id, Key: key, Person: "ann", Blocked: what}
+	}
+	if err := testRun().apply(s, block("at the restored time", wallet.BlockedPlay)); err != nil {
+		t.Fatal(err)
+	}
 	carryDecisions(t, s, id, grant("mistaken"), grant("valid"), cancel("earlier"), cancel("mistaken"))
+	if err := errors.Join(testRun().apply(s, block("at the end", 0)), testRun().retryDecisions(s)); err != nil {
+		t.Fatal(err)
+	}
 	// The casino repeats its grants, and nobody repeats the cancellations.
 	if err := testRun().apply(s, grant("mistaken"), grant("valid")); err != nil {
 		t.Fatal(err)
