@@ -18,7 +18,8 @@ type UndonePayment struct {
 	Epoch  uint32
 	Seq    uint64
 	TimeMS int64
-	// MovedMinor is the payment's full amount. It is negative if money left the wallet.
+	// MovedMinor is the payment's full amount. It is negative if money left the wallet. For a
+	// cancellation, which moved nothing, it is what the cancellation takes from this ledger.
 	MovedMinor int64
 }
 
@@ -102,6 +103,19 @@ func (s *Shard) Rebooks(op Op) *UndonePayment {
 		}
 	}
 	return nil
+}
+
+// CancelledDepositMinor returns the amount of the deposit that a reversal names, if that is booked
+// or undone. A shard with key files needs the reversal's check.
+func (s *Shard) CancelledDepositMinor(reversal *Payment) int64 {
+	key := s.cashKey(reversal.Operator, reversal.Wallet, reversal.Original)
+	if undone := s.undoneAt(key.packed); undone != nil {
+		return max(undone.MovedMinor, 0)
+	}
+	if rec, found, _ := s.cashOf(key); found && rec.kind == KindDeposit && !s.isReversed(key, &rec) {
+		return rec.amount
+	}
+	return 0
 }
 
 // UndonePayments returns the undone payments that have been neither repeated nor cancelled, in

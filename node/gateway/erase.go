@@ -43,14 +43,23 @@ func (p protection) ErasePlayer(ctx context.Context, req *edgereelv1.ErasePlayer
 	if err := e.closeWallets(ctx, true); err != nil {
 		return nil, err
 	}
-	if err := e.carryOut(ctx); err != nil {
-		return nil, err
+	// A repeated erasure has nothing left to do, and its approval may have ended with a restore.
+	if isRepeat := req.GetApproval() != "" && len(e.wallets) == 0 && !slices.ContainsFunc(e.found, hasReasons); !isRepeat {
+		if err := e.carryOut(ctx); err != nil {
+			return nil, err
+		}
 	}
 	res := &edgereelv1.ErasePlayerResponse{Blocks: activeBlocks(e.blocks), Remains: p.remains(ids, e.blocks.GetBlocksNumber() != 0)}
 	for _, w := range e.wallets {
 		res.Wallets = append(res.Wallets, w.id)
 	}
 	return res, nil
+}
+
+func hasReasons(found *edgereelv1.FindPlayerResponse) bool {
+	return slices.ContainsFunc(found.GetBlocks().GetRecords(), func(b *edgereelv1.BlockRecord) bool {
+		return b.GetReason() != "" || b.GetBlockId() == wallet.LegacyBlockID
+	})
 }
 
 // erasure is the state of one ErasePlayer call.

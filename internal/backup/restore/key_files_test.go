@@ -31,7 +31,7 @@ func TestReservePayment_TwiceInAShardWithKeyFiles(t *testing.T) {
 	id := wallet.ID{1}
 	s := shardWithKeyFile(t, id)
 	for seq := range uint64(2) {
-		if err := testRun().reservePayment(s, depositOf(id, "undone"), &wallet.Result{Seq: 50 + seq, Currency: "EUR", WinMinor: 5}); err != nil {
+		if err := testRun().reservePayment(s, depositOf(id, "undone"), &wallet.Result{Seq: 50 + seq, Currency: "EUR", WinMinor: 5}, nil); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -55,7 +55,7 @@ func (r *run) listUndone(ctx context.Context) error {
 				if grant, ok := s.undoneGrant(op, res); ok {
 					undone.Grants = append(undone.Grants, grant)
 				}
-				return errors.Join(r.reservePayment(s, op, res), rounds.add(op, res), decisions.add(op, res))
+				return errors.Join(r.reservePayment(s, op, res, nil), rounds.add(op, res), decisions.add(op, res))
 			})
 			if err = errors.Join(err, rounds.finish(), r.carryRelatedCalls(s, decisions)); err != nil {
 				return fmt.Errorf("shard %d: %w", s.Shard, err)

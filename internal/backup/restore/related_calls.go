@@ -161,7 +161,7 @@ func (r *run) carryRelatedCalls(s *shard, carried *decisions) error {
 		if !hasWallet || isKnown {
 			continue
 		}
-		if err := errors.Join(r.reservePayment(s, c.op, c.res), carried.add(c.op, c.res)); err != nil {
+		if err := errors.Join(r.reservePayment(s, c.op, c.res, checks[i]), carried.add(c.op, c.res)); err != nil {
 			return fmt.Errorf("carry over a call of cluster %s: %w", c.cluster, err)
 		}
 	}

@@ -25,18 +25,25 @@ func (p UndonePayment) row() []string {
 }
 
 // reservePayment records an undone operation in the ledger if it is a payment (PROTOCOL 47).
-func (r *run) reservePayment(s *shard, op wallet.Op, res *wallet.Result) error {
+func (r *run) reservePayment(s *shard, op wallet.Op, res *wallet.Result, check *wallet.KeyCheck) error {
 	p, ok := wallet.PaymentOf(op)
 	if !ok {
 		return nil
 	}
-	if sh := s.state.Shard; sh.WithCheck(sh.CheckKeys(op)).Rebooks(op) != nil { // an earlier restore has undone it too
+	if check == nil { // its keys were first used after the restored position
+		check = s.state.Shard.CheckKeys(op)
+	}
+	sh, movedMinor := s.state.Shard.WithCheck(check), amounts.Of(op, res).PaymentMinor
+	if sh.Rebooks(op) != nil { // an earlier restore has undone it too
 		return nil
+	}
+	if res.Tombstone {
+		movedMinor = -sh.CancelledDepositMinor(&p)
 	}
 	if err := r.openUndoneWallet(s, p.Wallet); err != nil {
 		return err
 	}
-	return r.apply(s, &wallet.UndonePayment{Meta: r.meta(), Payment: p, Epoch: res.Epoch, Seq: res.Seq, TimeMS: res.TimeMS, MovedMinor: amounts.Of(op, res).PaymentMinor})
+	return r.apply(s, &wallet.UndonePayment{Meta: r.meta(), Payment: p, Epoch: res.Epoch, Seq: res.Seq, TimeMS: res.TimeMS, MovedMinor: movedMinor})
 }
 
 // openUndoneWallet opens the wallet of an undone operation if that is newer than the restored time.

@@ -19,7 +19,7 @@ func TestReservePayment_InALaterWalletWithoutAPlayer(t *testing.T) {
 		if err := r.startEpoch(t.Context(), &newestBlocks{epoch: 1, version: version}); err != nil {
 			t.Fatal(err)
 		}
-		if err := r.reservePayment(s, deposit, &wallet.Result{Currency: "EUR", WinMinor: 500}); err != nil {
+		if err := r.reservePayment(s, deposit, &wallet.Result{Currency: "EUR", WinMinor: 500}, nil); err != nil {
 			t.Fatal(err)
 		}
 		if unclaimed, err := r.carryWallets(t.Context(), s, nil); err != nil || len(unclaimed) != 1 {

@@ -10,7 +10,7 @@ import (
 )
 
 // doctorStep is the last step of every recovery.
-const doctorStep = "Run edgereel doctor. It lists what is outstanding for each brand, with the next command."
+const doctorStep = "List what is outstanding for each brand, with the next commands: edgereel doctor"
 
 func (b *backupRestore) printNextSteps(out io.Writer, r *restoreReport) {
 	switch {
@@ -44,10 +44,15 @@ func (b *backupRestore) printReopening(out io.Writer, r *restoreReport, title, a
 	}
 	fmt.Fprintf(out, "\n%s:\n  1. %s\n", title, access)
 	fmt.Fprintf(out, "  2. Have the casinos repeat their payments, blocks and other calls from shortly before %s.\n", restore.TimeText(since))
+	fmt.Fprintln(out, "     A lost call counts as new, so repeat afterwards any block or limit that was set in the meantime.")
 	if n := r.Restored.UndoneCash; n > 0 {
 		fmt.Fprintf(out, "     First cancel any undone payment (%d) that must not return: %s\n", n, filepath.Join(b.Out, restore.UndoneCashFile))
 	}
-	fmt.Fprintf(out, "  3. %s\n", doctorStep)
+	if b.Area == "" {
+		fmt.Fprintf(out, "  3. %s --cluster %s\n", doctorStep, filepath.Join(b.Out, "cluster.json"))
+	} else {
+		fmt.Fprintf(out, "  3. %s\n", doctorStep)
+	}
 	if held := r.Restored.HeldOperators; len(held) > 0 {
 		fmt.Fprintf(out, "     These seamless operators take no bets until operator set --resume-outbox: %s.\n", strings.Join(held, ", "))
 	}

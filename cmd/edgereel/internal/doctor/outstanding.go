@@ -11,12 +11,16 @@ func (c *cluster) outstanding() {
 	undone, frozen := c.countByBrand("edgereel_undone_payments"), c.countByBrand("edgereel_frozen_rounds")
 	for _, brand := range slices.Sorted(maps.Keys(undone)) {
 		c.warn("payments of "+brand, fmt.Sprintf("a restore has undone payments (%d); what they took out of a wallet is reserved", undone[brand]),
-			"cancel any mistaken one with `edgereel wallet reverse`; then have the casino repeat its calls, or run `edgereel wallet rebook undone-cash.csv` with the restore's file and a token of "+brand)
+			staffLogin(brand)+"; cancel any mistaken payment with `edgereel wallet reverse`; then have the casino repeat its calls, or run `edgereel wallet rebook DIR/undone-cash.csv --cluster NAME` with the restore's directory")
 	}
 	for _, brand := range slices.Sorted(maps.Keys(frozen)) {
-		c.warn("rounds of "+brand, fmt.Sprintf("frozen rounds (%d) keep their players out of those games", frozen[brand]),
-			"with a token of "+brand+", run `edgereel round list`; two people then run `edgereel round resolve ROUND --as refund --reason TEXT`")
+		c.warn("rounds of "+brand, fmt.Sprintf("frozen rounds (%d) hold their players' stakes and wins", frozen[brand]),
+			staffLogin(brand)+", and run `edgereel round list --cluster NAME`; two people then run `edgereel round resolve ROUND --as refund --reason TEXT --cluster NAME`, or `--as pay-win-so-far` if the round has won more than it cost")
 	}
+}
+
+func staffLogin(brand string) string {
+	return "log in with `edgereel cluster issue-token NAME --operator " + brand + " --role operator --login | edgereel cluster login - --name NAME`"
 }
 
 // countByBrand sums a gauge over the shards, and omits the brands with 0. Of a shard's replicas, the

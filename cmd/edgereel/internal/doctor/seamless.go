@@ -51,7 +51,7 @@ func (c *cluster) seamlessWallets() {
 		if o.held {
 			report = c.warn
 			report(check, fmt.Sprintf("its outbox is held, so its players cannot bet (%s)", o.backlogs["held"]),
-				"unless this is a test copy, stop the old cluster and run `edgereel operator set "+name+" --resume-outbox --reason TEXT`, then `edgereel operator reconcile`; see docs/casino/seamless-wallet.md")
+				"unless this is a test copy, stop the old cluster and run `edgereel operator set "+name+" --resume-outbox --reason TEXT`, then `edgereel operator reconcile FILE --from TIME` with the casino's transactions; see docs/casino/seamless-wallet.md")
 		}
 		if len(o.unconfigured) > 0 {
 			report(check, "these voters have no usable settings for it: "+strings.Join(o.unconfigured, ", "),

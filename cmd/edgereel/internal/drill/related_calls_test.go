@@ -114,3 +114,23 @@ func TestRelatedCalls_ASuccessorsDecisionsStand(t *testing.T) {
 		c.run("ledger", "verify")
 	})
 }
+
+// The cancellation has moved no money in b, which never had the deposit.
+func TestRelatedCalls_ACancelledDepositIsReserved(t *testing.T) {
+	withBackedUpWallet(t, func(t *testing.T, l lost, a *cluster, wallet string) {
+		before := a.divideTime(wallet)
+		a.deposit(wallet, "typo", 900_000)
+		a.backUpAndStop()
+		b := startCluster(t, l.restore(t, "b", "--time", before).dir)
+		b.walletCommand("reverse %s --transaction=cancel --original=typo", wallet)
+		b.backUpAndStop()
+		for _, flags := range [][]string{nil, {"--time", before}} {
+			c := startCluster(t, l.copy(t).restore(t, "c", append(flags, "--cluster-id", "a")...).dir)
+			c.deposit(wallet, "typo", 900_000)
+			if w := c.show(wallet).GetWallet(); w.GetBalanceMinor()-w.GetReservedMinor() != 1000 {
+				t.Errorf("after a restore with %q: %v", flags, w)
+			}
+			c.stop()
+		}
+	})
+}

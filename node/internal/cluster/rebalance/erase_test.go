@@ -131,6 +131,9 @@ func TestErasePlayer(t *testing.T) {
 				c.Errorf("want %d wallets, got %v", want, res)
 			}
 		}
+		// A restore ends the approval of an erasure that the casino then repeats.
+		_, err = ann.ErasePlayer(ctx, approvedBy(rival, erasedPlayer))
+		c.must(err)
 		c.wantCode("player_blocked")(ann.OpenWallet(ctx, &edgereelv1.OpenWalletRequest{Player: erasedPlayer, Currency: "EUR", HomeRegion: "eu"}))
 		if got := c.closedInFeed("acme", 3); !slices.Equal(got, wallets) || len(c.closedInFeed("rival", 3)) != 0 || c.open(rival, "EUR", "eu") != atRival {
 			c.Errorf("the feed has closed %v of %v, or the other brand is affected", got, wallets)
