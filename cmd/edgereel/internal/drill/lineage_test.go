@@ -3,6 +3,7 @@ package drill_test
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -143,7 +144,9 @@ func TestLineage_LimitsFollowThePlayer(t *testing.T) {
 
 		l.refuses(t, cli.ExitUsage, "a, b", "c")
 		r := l.restore(t, "c", "--cluster-id", "a")
-		if len(r.Backup.Unread) != 1 || !strings.Contains(r.Backup.Unread[0], "cluster b has limits in wallets that this backup lacks (1)") {
+		if want := []string{
+			"cluster b has limits in wallets that this backup lacks (1)", "cluster b ran alongside this one without taking over, so its payments are not reserved",
+		}; !slices.Equal(r.Backup.Unread, want) {
 			t.Errorf("the restore must report the limit that it cannot keep: %q", r.Backup.Unread)
 		}
 		c := startCluster(t, r.dir)

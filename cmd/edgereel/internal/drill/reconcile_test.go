@@ -186,7 +186,8 @@ func testRebook(t *testing.T, d undoneDay) {
 	first, late, winner := d.restore(t, "prod-2", "--time", d.before), d.wallets[anna], d.wallets[boris]
 	d.checkLists(t, first)
 	c := startCluster(t, first.dir)
-	c.wantFailure(cli.ExitFailed, "is reserved", "wallet", "withdraw", winner, "--transaction=again", "--amount=1", "--reason=test", "--approver=ben")
+	returnedMinor := max(-d.wonMinor, 0) // what the undone rounds had cost was never paid out
+	c.wantFailure(cli.ExitFailed, "is reserved", "wallet", "withdraw", winner, "--transaction=again", fmt.Sprint("--amount=", returnedMinor+1), "--reason=test", "--approver=ben")
 	if w := c.show(winner).GetWallet(); w.GetReservedMinor() != -first.Undone.Payments[0].AmountMinor || len(w.GetFreeRounds()) != 0 {
 		t.Errorf("the payout must be reserved, and the grant cancelled: %v", w)
 	}
