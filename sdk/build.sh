@@ -85,7 +85,7 @@ build_c() {
 }
 
 build_go() {
-  pinned go "go version go1.26.8 " "$(go version 2>/dev/null || true)" || return 0
+  pinned go "go version go1.27.5 " "$(go version 2>/dev/null || true)" || return 0
   cd "$here/go"
   GOFLAGS= GOWORK=off GOOS=wasip1 GOARCH=wasm go build -trimpath -buildvcs=false -buildmode=c-shared -ldflags='-s -w' -o "$out/go.wasm" ./example
   keep go

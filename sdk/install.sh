@@ -1,7 +1,7 @@
 #!/bin/sh
 # Installs the compilers for the kits on Debian and its derivatives. Rust and C
-# come from apt, and npm installs AssemblyScript into the kit. Go must come from
-# its own site.
+# come from apt, and npm installs AssemblyScript into the kit. Go and Node.js
+# must come from their own sites.
 #
 #   sdk/install.sh LANG...      rust, assemblyscript, c, go, or all
 #   sdk/install.sh newest       beside the usual ones: Debian's newest clang, and conda-forge's
@@ -38,6 +38,14 @@ packages() {
     $apt install -y --no-install-recommends "$@" >/dev/null
   fi
   echo "installed: $*"
+}
+
+# need_node does not install Node.js, because Debian's is too old.
+need_node() {
+  if ! command -v npm >/dev/null || ! node -e 'process.exit(parseInt(process.versions.node) >= 26 ? 0 : 1)' 2>/dev/null; then
+    echo "Node.js 26 or newer is missing: install it with npm from https://nodejs.org" >&2
+    exit 1
+  fi
 }
 
 # node_packages DIRECTORY installs the packages of the directory's lock file, unless it has not
@@ -94,12 +102,12 @@ for language in "$@"; do
     newest_rust
     ;;
   assemblyscript)
-    packages 'command -v node && command -v npm' nodejs npm
+    need_node
     node_packages "$here/assemblyscript"
     node "$here/assemblyscript/node_modules/assemblyscript/bin/asc.js" --version
     ;;
   client)
-    packages 'command -v node && command -v npm' nodejs npm
+    need_node
     packages 'command -v chromium' chromium
     node_packages "$here/client/typescript"
     node_packages "${here%/*}/web"

@@ -18,7 +18,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 90 # allows for cold caches
     container:
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       # The tests create network namespaces and mounts, and need an init that reaps
       # the processes that they kill.
       options: --privileged --init --shm-size 8g
@@ -40,7 +40,7 @@ jobs:
     needs: checks
     runs-on: ubuntu-24.04
     timeout-minutes: 30
-    container: golang:1.26-bookworm
+    container: golang:1.27-bookworm
     defaults:
       run:
         shell: bash

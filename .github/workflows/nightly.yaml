@@ -35,7 +35,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 60 # 45 for the step, and 15 for tools and cold caches
     container:
-      image: golang:1.26.8-bookworm # tools/simdet patches this version of Go
+      image: golang:1.27.5-bookworm # tools/simdet patches this version of Go
       options: --privileged --init --shm-size 8g # see ci.yaml
     steps:
       - uses: actions/checkout@v5
@@ -53,7 +53,7 @@ jobs:
   vulnerabilities:
     runs-on: ubuntu-24.04
     timeout-minutes: 15
-    container: golang:1.26-bookworm
+    container: golang:1.27-bookworm
     steps:
       - uses: actions/checkout@v5
         with:

@@ -237,7 +237,7 @@ func TestImports_FindsPlanted(t *testing.T) {
 	}
 	allowed := []string{"internal/feature/a.go", "internal/util/v/a.go", "storage/c.go", "internal/base/a.go", "internal/testkit/a.go", "chaos/sim/a.go", "node/b.go", "wallet/c.go"}
 	dir := t.TempDir()
-	writeFile(t, dir, "go.mod", "module "+module+"\n\ngo 1.26\n")
+	writeFile(t, dir, "go.mod", "module "+module+"\n\ngo 1.27\n")
 	for path, body := range planted {
 		name := filepath.Base(filepath.Dir(path))
 		writeFile(t, dir, path, "package "+name+"\n\n"+body+"\n")

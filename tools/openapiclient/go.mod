@@ -1,17 +1,17 @@
 module github.com/edgereel/edgereel/tools/openapiclient
 
-go 1.26.0
+go 1.27.0
 
 tool (
 	github.com/getkin/kin-openapi/cmd/validate
 	github.com/oapi-codegen/oapi-codegen/v2/cmd/oapi-codegen
 )
 
-require github.com/oapi-codegen/runtime v1.9.1
+require github.com/oapi-codegen/runtime v1.11.1
 
 require (
 	github.com/apapsch/go-jsonmerge/v2 v2.0.0 // indirect
-	github.com/getkin/kin-openapi v0.153.0 // indirect
+	github.com/getkin/kin-openapi v0.154.0 // indirect
 	github.com/go-openapi/jsonpointer v1.0.2 // indirect
 	github.com/google/uuid v1.6.0 // indirect
 	github.com/oapi-codegen/oapi-codegen/v2 v2.9.0 // indirect

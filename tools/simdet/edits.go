@@ -1,7 +1,7 @@
 package main
 
 // goVersion is the only toolchain version that these edits support.
-const goVersion = "go1.26.8"
+const goVersion = "go1.27.5"
 
 // edit replaces text that occurs exactly once in a file of the standard library.
 type edit struct {

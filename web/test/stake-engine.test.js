@@ -50,7 +50,7 @@ for (const game of ["held", "unheld"]) {
     assert.deepEqual([lang, currency, device, demo, social], ["pt", "EUR", "desktop", "false", "false"]);
 
     let expected = 100e6;
-    for (const seen = new Set(); seen.size < 2; ) {
+    for (const seen = new Set(); seen.size < 2;) {
       const { balance, round } = await play(page, base);
       assert.equal(balance.amount, expected - base.amount);
       assert.deepEqual([round.payout, round.payoutMultiplier], round.active ? [191_000, 1.91] : [0, 0]);

@@ -10,7 +10,7 @@ runs:
         apt-get -qq install --yes bzip2 procps python3 zstd
     - uses: actions/setup-node@v4
       with:
-        node-version: 20
+        node-version: 26
     - uses: mamba-org/setup-micromamba@v2
       with:
         init-shell: none

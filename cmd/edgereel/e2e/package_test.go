@@ -40,7 +40,7 @@ func packing(t *testing.T) (dir string) {
 		t.Fatal(err)
 	}
 	for name, text := range map[string]string{
-		"LICENSE": string(licence), ".gitignore": "/dist/\n", "go.mod": "module github.com/edgereel/edgereel\n\ngo 1.26\n",
+		"LICENSE": string(licence), ".gitignore": "/dist/\n", "go.mod": "module github.com/edgereel/edgereel\n\ngo 1.27\n",
 		"cmd/edgereel/main.go": "package main\n\nfunc main() {}\n", "games/README.md": "# Games\n",
 	} {
 		path := filepath.Join(dir, name)

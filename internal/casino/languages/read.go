@@ -3,6 +3,7 @@ package languages
 import (
 	"bytes"
 	"encoding/json"
+	"encoding/json/jsontext"
 	"errors"
 	"fmt"
 	"io"
@@ -51,32 +52,16 @@ func readObject(r io.Reader) (members map[string]any, err error) {
 	case len(encode(members, "")) > MaxBytes:
 		return nil, errTooLarge
 	}
-	return members, checkKeys(json.NewDecoder(bytes.NewReader(text)), text)
+	return members, checkKeys(text)
 }
 
-// checkKeys reads one value of valid JSON, and refuses an object that repeats a key. Unmarshal would
-// keep only the last value, and so drop a text or a whole section.
-func checkKeys(d *json.Decoder, text []byte) error {
-	start, err := d.Token()
-	if _, isNested := start.(json.Delim); !isNested {
-		return err
+// checkKeys refuses valid JSON in which an object repeats a key. Unmarshal keeps only the last value,
+// and so drops a text or a whole section.
+func checkKeys(text []byte) error {
+	err := jsontext.NewDecoder(bytes.NewReader(text), jsontext.AllowInvalidUTF8(true)).SkipValue()
+	if at, ok := errors.AsType[*jsontext.SyntacticError](err); ok && errors.Is(err, jsontext.ErrDuplicateName) {
+		return fmt.Errorf("line %d repeats the key %.40q: keep only one", lineAt(text, at.ByteOffset), at.JSONPointer.LastToken())
 	}
-	for seen := map[json.Token]bool{}; d.More(); {
-		if start == json.Delim('{') {
-			key, err := d.Token()
-			if err != nil {
-				return err
-			}
-			if seen[key] {
-				return fmt.Errorf("line %d repeats the key %.40q: keep only one", lineAt(text, d.InputOffset()), key)
-			}
-			seen[key] = true
-		}
-		if err := checkKeys(d, text); err != nil {
-			return err
-		}
-	}
-	_, err = d.Token()
 	return err
 }
 

@@ -60,7 +60,7 @@ func TestCache(t *testing.T) {
 	}
 	write("sample/sample_test.go", sampleTest)
 	sources := map[string]string{
-		"go.mod":              "module example.com/m\ngo 1.26\n",
+		"go.mod":              "module example.com/m\ngo 1.27\n",
 		"program/main.go":     "package main\nimport (\"embed\"; _ \"example.com/m/library\")\n//go:embed pages\nvar pages embed.FS\nfunc main() {}\n",
 		"program/pages/a/b":   "",
 		"library/library.go":  "package library\n",

@@ -26,7 +26,7 @@ interface Sheet {
 const sheets = new Map<string, Sheet>([["", {}]]);
 
 async function sheetOf(api: Api, digest: string): Promise<Sheet> {
-  for (let text = ""; !sheets.has(digest); ) {
+  for (let text = ""; !sheets.has(digest);) {
     const { data, size } = await api.any("StudioService/GetBlob", { digest, offset: String(text.length) });
     text += atob(data);
     if (text.length >= Number(size)) sheets.set(digest, JSON.parse(text.slice(text.indexOf("{"))));

@@ -40,7 +40,7 @@ export async function readLinkedRound(
     () => performance.now(),
   );
   let round: LinkedRound | undefined;
-  for (let cursor = ""; ; ) {
+  for (let cursor = ""; ;) {
     const send = (node: { url: string }, limit: AbortSignal) =>
       post({ fetch, url: node.url, token }, "GetLinkedRound", { cursor }, limit);
     const read = await within(budgetMS, [signal], (budget) =>

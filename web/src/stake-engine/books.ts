@@ -77,7 +77,7 @@ export async function readBook(session: Session, from: PlayResponse): Promise<Bo
   for (let back = partOf(from).part - 1; back > 0; back--) {
     parts.push(partOf(await lookUp(session, from.round, from.step - BigInt(back))));
   }
-  for (let last = from; ; ) {
+  for (let last = from; ;) {
     const part = partOf(last);
     parts.push(part);
     if (part.payoutMultiplier !== undefined) {

@@ -36,7 +36,7 @@ function describeAmounts(round: PlayerRound, { session, money }: LaunchedGame): 
 export async function showHistory(launched: LaunchedGame, overlay: Overlay, beforeLeaving: () => void): Promise<void> {
   const { player, game, session } = launched;
   const past = new RoundHistory(player, game.id);
-  for (let from = 0; ; ) {
+  for (let from = 0; ;) {
     const failed = from >= past.rounds.length && !past.complete ? await past.more() : undefined;
     if (overlay.asking) return; // the game is waiting for the answer to a dialog that has opened meanwhile
     const rounds = past.rounds.slice(from, from + roundsPerDialog);

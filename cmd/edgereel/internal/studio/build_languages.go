@@ -135,7 +135,7 @@ func (c *compilation) golang(ctx context.Context) (string, error) {
 // ---- AssemblyScript
 
 func (c *compilation) assemblyScript(ctx context.Context) (string, error) {
-	install := "install node 18 or newer with npm: on Debian and Ubuntu `apt install nodejs npm`, elsewhere from https://nodejs.org"
+	install := "install node 26 or newer with npm from https://nodejs.org"
 	node, err := exec.LookPath("node")
 	if err != nil {
 		return "", noCompiler("node was not found; %s", install)

@@ -178,7 +178,7 @@ func TestCompile_NoCompiler(t *testing.T) {
 		"no linker":     {"c", map[string]string{"clang": `[ "$1" = --print-targets ] && echo wasm32 || echo wasm-ld`}, []string{"no linker wasm-ld", "lld"}},
 		"no go":         {"go", nil, []string{"go was not found", "go.dev/dl"}},
 		"old go":        {"go", map[string]string{"go": "echo go version go1.21.5 linux/amd64"}, []string{"go1.21.5", "too old"}},
-		"no node":       {"assemblyscript", nil, []string{"node was not found", "apt install nodejs npm"}},
+		"no node":       {"assemblyscript", nil, []string{"node was not found", "https://nodejs.org"}},
 		"no npm":        {"assemblyscript", map[string]string{"node": "exit 0"}, []string{"npm was not found"}},
 		"no registry":   {"assemblyscript", map[string]string{"node": "exit 0", "npm": "exit 1"}, []string{"npm could not install it"}},
 		"other package": {"assemblyscript", map[string]string{"node": "exit 0", "npm": "exit 0"}, []string{"does not name assemblyscript"}},

@@ -151,7 +151,7 @@ export class Player {
    */
   async *changes(afterSeq: bigint, { signal }: Options = {}): AsyncGenerator<Applied<WalletChange> | NotApplied> {
     const ended = () => signal?.aborted || this.#closed.signal.aborted;
-    for (let { moved } = this.#nodes, turn = 0, failures = 0; !ended(); ) {
+    for (let { moved } = this.#nodes, turn = 0, failures = 0; !ended();) {
       // Keep watching at a responsive node until play switches nodes. Then abort the watch immediately, because a
       // frozen node would never complete it.
       if (moved.aborted) [moved, turn, failures] = [this.#nodes.moved, 0, 0];

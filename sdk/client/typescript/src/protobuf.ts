@@ -50,7 +50,7 @@ export function encode(type: string, message: Record<string, unknown>): number[]
 export function parse(type: string, bytes: Uint8Array): Record<string, unknown> {
   const known = Object.entries(fields[type] ?? {});
   const found: Record<string, unknown> = {};
-  for (const from = new Reader(bytes); from.rest.length > 0; ) {
+  for (const from = new Reader(bytes); from.rest.length > 0;) {
     const tag = Number(from.varint());
     const wire = tag & 7;
     const raw = wire === 0 ? from.varint() : from.take(wire === 2 ? Number(from.varint()) : wire === 1 ? 8 : 4);
@@ -67,7 +67,7 @@ export function parse(type: string, bytes: Uint8Array): Record<string, unknown> 
 function unpack(kind: string, raw: bigint | Uint8Array): (bigint | Uint8Array)[] {
   if (typeof raw === "bigint" || !["bigint", "number", "boolean"].includes(kind)) return [raw];
   const values = [];
-  for (const from = new Reader(raw); from.rest.length > 0; ) values.push(from.varint());
+  for (const from = new Reader(raw); from.rest.length > 0;) values.push(from.varint());
   return values;
 }
 

@@ -91,7 +91,7 @@ export class Stream {
     this.#writer = writable.getWriter();
     this.#send(frame.hello, [1, ...new TextEncoder().encode(this.token)]);
     const reader = readable.getReader();
-    for (let bytes = new Uint8Array(); this.state !== "ended"; ) {
+    for (let bytes = new Uint8Array(); this.state !== "ended";) {
       const end = bytes.length < 4 ? 4 : 4 + new DataView(bytes.buffer, bytes.byteOffset).getUint32(0);
       if (bytes.length < end) {
         const { done, value } = await reader.read();
