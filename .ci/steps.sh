@@ -120,14 +120,12 @@ go_test() {
 
 # race_test runs tests under the race detector.
 #
-# -cpu 1 keeps the detector from crashing: in Go 1.26, all threads that fire the timers
-# of one synctest bubble share one race context (golang/go#78156). The detector finds
-# unordered accesses on one thread too. -parallel 1 is needed because two real-time
-# clusters on one thread starve each other into elections.
+# -parallel 1 is needed because two real-time clusters under the detector starve each other
+# into elections.
 #
 # wazero's compiler is slow under the detector, but excluding it with -gcflags causes
 # false reports in crypto/ecdsa's cache.
-race_test() { CGO_ENABLED=1 go_test -race -cpu 1 -parallel 1 "$@" | grep --line-buffered -vE '^(=== |PASS$| *--- PASS: )'; }
+race_test() { CGO_ENABLED=1 go_test -race -parallel 1 "$@" | grep --line-buffered -vE '^(=== |PASS$| *--- PASS: )'; }
 
 # simulate KIND SECONDS SEED DIRECTORY runs simulations of one kind, with seeds derived from SEED,
 # until they have used SECONDS of CPU time. A busy machine therefore tests as much as an

@@ -46,7 +46,7 @@ func serveBrowsers(t *testing.T, headerTimeout time.Duration) *browserAddress {
 func (b *browserAddress) connect() (*quic.Conn, error) {
 	conn, err := quic.DialAddr(testContext(b.t), b.cfg.Endpoint.Addr().String(),
 		&tls.Config{MinVersion: tls.VersionTLS13, RootCAs: b.creds.Roots(), NextProtos: []string{ALPNH3}},
-		&quic.Config{EnableDatagrams: true, EnableStreamResetPartialDelivery: true})
+		&quic.Config{EnableDatagrams: true, EnableStreamResetPartialDelivery: true, RequireStreamCreditRelease: true})
 	if err == nil {
 		b.t.Cleanup(func() { _ = conn.CloseWithError(0, "") })
 	}

@@ -221,7 +221,9 @@ func (e *Endpoint) listenConfig() *quic.Config {
 		MaxIncomingStreams:   e.cfg.MaxStreams,
 		EnableDatagrams:      true,
 
-		EnableStreamResetPartialDelivery: e.cfg.BrowserCertificate != nil, // WebTransport needs it
+		// WebTransport needs these. Its server releases the credit of every stream.
+		EnableStreamResetPartialDelivery: e.cfg.BrowserCertificate != nil,
+		RequireStreamCreditRelease:       e.cfg.BrowserCertificate != nil,
 	})
 }
 

@@ -196,7 +196,7 @@ func (b *webBench) overHTTP(token string) webWay {
 func (b *webBench) overStream(token string) webWay {
 	ctx := b.t.Context()
 	dialer := &webtransport.Transport{
-		TLSClientConfig: b.trust, QUICConfig: &quic.Config{EnableDatagrams: true, EnableStreamResetPartialDelivery: true, KeepAlivePeriod: 15 * time.Second},
+		TLSClientConfig: b.trust, QUICConfig: &quic.Config{EnableDatagrams: true, EnableStreamResetPartialDelivery: true, RequireStreamCreditRelease: true, KeepAlivePeriod: 15 * time.Second},
 	}
 	_, session, err := dialer.Dial(ctx, b.node.Self().Browser+transport.WebTransportPath, nil)
 	b.must(err)
