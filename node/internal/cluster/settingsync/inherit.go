@@ -88,7 +88,8 @@ func blocksPage(players map[wallet.Hash]wallet.BlockState, meta wallet.Meta) ([]
 		blocks.Tokens = 0
 		players[player] = blocks
 	}
-	ops, err := shardsettings.Settings{Players: players}.Ops(meta)
+	// The operations have only the fields that these blocks have, so they need no newer version than their shard.
+	ops, err := shardsettings.Settings{Version: wallet.Version, Players: players}.Ops(meta)
 	size := 0
 	for i, op := range ops {
 		if size += len(wallet.EncodeOp(op)); size > pageBytes {
