@@ -40,8 +40,7 @@ func FindErasures(shards, newest []*wallet.Shard, erased ...wallet.ID) (map[*wal
 	for _, sh := range shards {
 		found := Erasures{Claims: claims[sh]}
 		_ = sh.ScanWallets(func(id wallet.ID) error {
-			unlinked := func(directory *wallet.Shard) bool { return directory.Unlinked(id) }
-			if !claimed[id] && !sh.Closed(id) && (closed[id] || slices.ContainsFunc(newest, unlinked)) {
+			if !claimed[id] && !sh.Closed(id) && (closed[id] || isUnlinked(newest, id)) {
 				found.Wallets = append(found.Wallets, id)
 			}
 			return nil
@@ -51,24 +50,20 @@ func FindErasures(shards, newest []*wallet.Shard, erased ...wallet.ID) (map[*wal
 	return lacking, nil
 }
 
-// closedWallets returns the closed wallets, and their players' other ones whose shards end before
-// that erasure. A wallet that was still open after it has received a deposit, and stays open.
+// closedWallets returns the wallets that an erasure has closed, also if their shards have lost that.
 func closedWallets(newest []*wallet.Shard) map[wallet.ID]bool {
 	closed := map[wallet.ID]bool{}
 	for _, sh := range newest {
 		_ = sh.ScanWallets(func(id wallet.ID) error { // only the callback can fail
-			if !sh.Closed(id) {
+			isClosed := sh.Closed(id)
+			if !isClosed && !isUnlinked(newest, id) {
 				return nil
 			}
 			closed[id] = true
-			closedMS := sh.ClosedMS(id)
 			_, siblings := sh.SharedLimits(id)
 			for _, sibling := range siblings {
-				outlasted := func(home *wallet.Shard) bool {
-					_, exists := home.WalletBlock(sibling.Wallet)
-					return exists && home.Head().TimeMS >= closedMS
-				}
-				if closedMS != 0 && !slices.ContainsFunc(newest, outlasted) {
+				// An erasure closes all of a player's wallets before it unlinks any.
+				if !isClosed || endsBefore(newest, sibling.Wallet, sh.ClosedMS(id)) {
 					closed[sibling.Wallet] = true
 				}
 			}
@@ -76,6 +71,19 @@ func closedWallets(newest []*wallet.Shard) map[wallet.ID]bool {
 		})
 	}
 	return closed
+}
+
+func isUnlinked(newest []*wallet.Shard, id wallet.ID) bool {
+	return slices.ContainsFunc(newest, func(directory *wallet.Shard) bool { return directory.Unlinked(id) })
+}
+
+// endsBefore reports whether no state of a wallet is as late as a sibling's closing, which may be
+// unknown. A wallet that was still open after that has received a deposit, and stays open.
+func endsBefore(newest []*wallet.Shard, id wallet.ID, closedMS int64) bool {
+	return closedMS != 0 && !slices.ContainsFunc(newest, func(home *wallet.Shard) bool {
+		_, exists := home.WalletBlock(id)
+		return exists && home.Head().TimeMS >= closedMS
+	})
 }
 
 func missingErasures(sh *wallet.Shard, want Erasures, meta wallet.Meta) (ops []wallet.Op) {

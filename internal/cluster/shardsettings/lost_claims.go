@@ -13,9 +13,7 @@ import (
 func LostClaims(newest map[uint32]*wallet.Shard, founders []uint32) map[uint32][]wallet.Claim {
 	states := slices.Collect(maps.Values(newest))
 	closed := closedWallets(states)
-	isErased := func(id wallet.ID) bool {
-		return closed[id] || slices.ContainsFunc(states, func(sh *wallet.Shard) bool { return sh.Unlinked(id) })
-	}
+	isErased := func(id wallet.ID) bool { return closed[id] || isUnlinked(states, id) }
 	lost := map[uint32][]wallet.Claim{}
 	for _, id := range slices.Sorted(maps.Keys(newest)) {
 		for _, c := range newest[id].ClaimCopies() {

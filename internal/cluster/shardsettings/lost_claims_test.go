@@ -54,9 +54,15 @@ func TestFindErasures_CoverThePlayersOtherWallets(t *testing.T) {
 		}, ops...)...)
 		return sh
 	}
-	erasing := shardAt(erasedMS, euros,
-		&wallet.SyncLimits{Wallet: euros, Siblings: []wallet.SharedLimits{{Sibling: wallet.Sibling{Wallet: dollars, Currency: "USD"}}}},
-		&wallet.CloseWallet{Meta: wallet.Meta{Actor: "ann"}, Wallet: euros, Approver: "ben"})
+	link := &wallet.SyncLimits{Wallet: euros, Siblings: []wallet.SharedLimits{{Sibling: wallet.Sibling{Wallet: dollars, Currency: "USD"}}}}
+	// Only a third shard has a trace of the erasure.
+	unlinking := shardAt(erasedMS, wallet.ID{3}, &wallet.Claim{Operator: "shop", Currency: "EUR", Wallet: euros, Lookup: wallet.Hash{9}}, &wallet.Erase{Wallet: euros, Lookup: wallet.Hash{9}})
+	early := []*wallet.Shard{shardAt(erasedMS-1, euros, link), shardAt(erasedMS-1, dollars), unlinking}
+	if found, err := shardsettings.FindErasures(early, early); err != nil || len(found[early[0]].Wallets) != 1 || len(found[early[1]].Wallets) != 1 || len(found[unlinking].Wallets) != 0 {
+		t.Errorf("an unlinked wallet and its sibling must be closed: %v, %v", found, err)
+	}
+
+	erasing := shardAt(erasedMS, euros, link, &wallet.CloseWallet{Meta: wallet.Meta{Actor: "ann"}, Wallet: euros, Approver: "ben"})
 	erasing, err := wallet.Restore(erasing.Snapshot())
 	if err != nil {
 		t.Fatal(err)
