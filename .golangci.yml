@@ -93,6 +93,9 @@ linters:
   exclusions:
     generated: strict
     rules:
+      # Users' backups and key files have X25519 keys, which must keep working.
+      - linters: [staticcheck]
+        text: "SA1019: filippo.io/age.(GenerateX25519Identity|ParseRecipients) "
       # Tests read fixtures, start processes and use fixed keys on purpose.
       - path: _test\.go
         linters: [gosec]

@@ -42,7 +42,7 @@ func (o *overlap) costing(cost time.Duration, task Task) Task {
 // submitInOrder holds up the proposer while it queues the tasks, so that they become ready together.
 func (n *simNode) submitInOrder(tasks []Task) []answered {
 	holding, queued := make(chan struct{}), make(chan struct{})
-	hold := func(context.Context, func(func(*wallet.Shard))) (wallet.Op, *wallet.Result, error) { //nolint:unparam // the signature of Task.Prepare
+	hold := func(context.Context, func(func(*wallet.Shard))) (wallet.Op, *wallet.Result, error) {
 		close(holding)
 		<-queued
 		return nil, &wallet.Result{}, nil

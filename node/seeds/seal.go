@@ -29,7 +29,7 @@ func seal(random io.Reader, key, plain, associated []byte) ([]byte, error) {
 	if err := fill(random, sealed[1:]); err != nil {
 		return nil, err
 	}
-	return aead.Seal(sealed, sealed[1:headerBytes], plain, associated), nil
+	return aead.Seal(sealed, sealed[1:headerBytes], plain, associated), nil //nolint:gosec // fill has drawn the nonce
 }
 
 func open(key, sealed, associated []byte) ([]byte, error) {

@@ -61,7 +61,7 @@ func (j *Job) CheckOmitted(ctx context.Context, restored *Result) (sample Sample
 			return sample, err
 		}
 		sample.Listed += len(firsts)
-		rand.Shuffle(len(firsts), func(a, b int) { firsts[a], firsts[b] = firsts[b], firsts[a] }) //nolint:gosec // the sample need not be unpredictable
+		rand.Shuffle(len(firsts), func(a, b int) { firsts[a], firsts[b] = firsts[b], firsts[a] })
 		read := func(ctx context.Context, i int) (segment, error) { return j.readSegment(ctx, s.Shard, firsts[i]) }
 		for found, err := range backup.Prefetch(ctx, min(len(firsts), sampledSegments), readAhead, read) {
 			switch {

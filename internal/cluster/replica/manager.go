@@ -88,7 +88,7 @@ func (m *Manager) stateToOpen(shard uint32) (State, error) {
 	}
 	if st.Outvoted() {
 		if st.Copy == MaxCopy {
-			return st, fmt.Errorf("shard %d has reached the limit of %d replicas in this data directory: %w", shard, MaxCopy+1, st.Differs)
+			return st, fmt.Errorf("shard %d has reached the limit of %d replicas in this data directory: %w", shard, MaxCopy+1, *st.Differs)
 		}
 		m.Log.Warn("replacing a diverged replica; its files are kept", "shard", shard,
 			"error", st.Differs, "journal", m.Store.JournalDir(st.StoreID(shard)), "snapshots", m.Store.SnapshotDir(st.StoreID(shard)))

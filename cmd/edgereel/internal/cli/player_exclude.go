@@ -7,7 +7,6 @@ import (
 	"os"
 	"strconv"
 	"strings"
-
 )
 
 type playerExclude struct {

@@ -84,7 +84,7 @@ func TestRestore_RepeatsASuccessorsErasure(t *testing.T) {
 		a.run("player", "block", anna, "--self-exclusion", "--until", "forever", "--person", "ben", "--reason", "her doctor's letter")
 		a.run("backup", "now")
 		a.stop()
-		b := startCluster(t, l.restoreUndeclared(t, "b", l.plan(t, "b")))
+		b := startCluster(t, l.restoreUndeclared(t, l.plan(t, "b")))
 		must(b.SetLimits(t.Context(), &edgereelv1.SetLimitsRequest{Wallet: wallet, Key: "k", Currency: "EUR", DailyLossMinor: new(int64(500))}))(t)
 		must(b.Withdraw(t.Context(), &edgereelv1.WithdrawRequest{Wallet: wallet, TransactionId: "out", AmountMinor: 500, Currency: "EUR"}))(t)
 		b.run("player", "erase", anna, "--approver", "ben")

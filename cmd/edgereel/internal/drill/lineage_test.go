@@ -37,7 +37,7 @@ func TestLineage_OldClusterKeepsRunning(t *testing.T) {
 		// b has its own key.
 		other := newTarget(t)
 		other.target = l.target
-		b := startCluster(t, l.restoreUndeclared(t, "b", other.plan(t, "b")))
+		b := startCluster(t, l.restoreUndeclared(t, other.plan(t, "b")))
 		b.block(anna)
 		b.unblock(carla)
 		b.block(boris)
@@ -132,7 +132,7 @@ func TestLineage_LimitsFollowThePlayer(t *testing.T) {
 		euros := a.open(anna, "eu")
 		dollars := must(a.OpenWallet(t.Context(), &edgereelv1.OpenWalletRequest{Player: anna, Currency: "USD", HomeRegion: "us"}))(t).GetWallet().GetWallet()
 		a.run("backup", "now")
-		b := startCluster(t, l.restoreUndeclared(t, "b", l.plan(t, "b")))
+		b := startCluster(t, l.restoreUndeclared(t, l.plan(t, "b")))
 		registeredTwice := a.open(boris, "eu")
 		a.run("backup", "now")
 		a.stop()

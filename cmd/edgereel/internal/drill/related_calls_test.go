@@ -37,7 +37,7 @@ func (c *cluster) backUpAndStop() {
 
 func TestRelatedCalls_OfAnUndeclaredCopyMoveNoMoney(t *testing.T) {
 	withBackedUpWallet(t, func(t *testing.T, l lost, a *cluster, wallet string) {
-		b := startCluster(t, l.restoreUndeclared(t, "b", l.plan(t, "b")))
+		b := startCluster(t, l.restoreUndeclared(t, l.plan(t, "b")))
 		b.deposit(wallet, "play money", 1_000_000)
 		b.backUpAndStop()
 		a.deposit(wallet, "real", 1)

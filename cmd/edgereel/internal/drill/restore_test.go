@@ -38,13 +38,13 @@ func withRole(flags ...string) []string {
 	return append([]string{"--as", "takeover", "--wait=0s"}, flags...)
 }
 
-// restoreUndeclared returns a cluster with the record that v0.8.0 wrote for a restore without --as.
-func (l lost) restoreUndeclared(t *testing.T, id, plan string) (dir string) {
+// restoreUndeclared returns the cluster b, with the record that v0.8.0 wrote for a restore without --as.
+func (l lost) restoreUndeclared(t *testing.T, plan string) (dir string) {
 	t.Helper()
 	dir = t.TempDir()
 	run(t, 0, l.copy(t).command("restore", withRole("--plan", plan, "--out", dir, "--yes")...)...)
 	for _, data := range must(filepath.Glob(filepath.Join(dir, "nodes", "*", "data")))(t) {
-		record := must(lineage.Load(data))(t).Of(id)
+		record := must(lineage.Load(data))(t).Of("b")
 		record.Role, record.Replaces = lineage.Undeclared, nil
 		check(t, lineage.Tree{}.With(record).Save(data))
 	}
