@@ -78,7 +78,10 @@ func (c launchCluster) snoop(t *testing.T, g prizeGame) *snooper {
 			s.askEverything(t, round, label, req, step, earlier)
 			req = &edgereelv1.PlayRequest{Wallet: p.wallet, Session: session, Step: step.GetStep() + 1, Action: prizeNext}
 			if step.GetNextActions() == 1<<prizePick {
-				req.Action, req.Choice = prizePick, s.guess()
+				// To keep exploiting a proved leak would get the game suspended for overpaying.
+				if req.Action = prizePick; len(s.leaks) == 0 {
+					req.Choice = s.guess()
+				}
 			}
 		}
 		stakes := int(step.GetWinMinor() / prizeStakeMinor)
