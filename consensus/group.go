@@ -281,8 +281,11 @@ func (g *Group) Drain(ctx context.Context) error {
 func (g *Group) GiveAway(ctx context.Context) error { return g.GiveTo(ctx) }
 
 // GiveTo is like GiveAway, but transfers only to one of the given voters. An empty
-// list allows any.
+// list allows any. A list of only this replica leaves nothing to do.
 func (g *Group) GiveTo(ctx context.Context, voters ...string) error {
+	if len(voters) == 1 && voters[0] == g.cfg.Node {
+		return nil
+	}
 	for {
 		err := g.tryGive(ctx, voters)
 		if err == nil {

@@ -1,6 +1,7 @@
 package consensus
 
 import (
+	"context"
 	"errors"
 	"testing"
 	"testing/synctest"
@@ -99,6 +100,11 @@ func TestGroup_GiveTo(t *testing.T) {
 				t.Fatalf("%s leads, want %s", got.name, next.name)
 			}
 			before, leader = leader, next
+		}
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		if err := leader.group.GiveTo(ctx, leader.name); err != nil || c.leader("") != leader {
+			t.Fatalf("a leader that was named itself: %v, and %s leads", err, c.leader("").name)
 		}
 	})
 }
