@@ -39,6 +39,9 @@ func TestRouteChange_SnapshotKeepsItsLanes(t *testing.T) {
 }
 
 // One lane fills this link, so the pool must never mistake its own queue for the route.
+//
+// The order of goroutines varies the time. On the longer route it is 67 s with a standard deviation
+// of 2 s, and 87 s if the pool does not become more patient. The limit lies halfway between them.
 func TestRouteChange_ThinLinkKeepsFewLanes(t *testing.T) {
 	tier.CI(t)
 	longer := withRoute(thinLink, 300*time.Millisecond, 0)
@@ -58,8 +61,8 @@ func TestRouteChange_ThinLinkKeepsFewLanes(t *testing.T) {
 					pool.mu.Unlock()
 				}
 				l.must(<-sent)
-				if t.Logf("%.1f lanes for %.0f s", lanes/seconds, seconds); lanes/seconds > 2.5 || seconds > 70 {
-					t.Error("want at most 2.5 lanes on average, and two thirds of the bandwidth")
+				if t.Logf("%.1f lanes for %.0f s", lanes/seconds, seconds); lanes/seconds > 2.5 || seconds > 77 {
+					t.Error("want at most 2.5 lanes on average, and at most 77 s")
 				}
 			})
 		})
