@@ -105,7 +105,7 @@ func TestParseManifest_NamesTheRule(t *testing.T) {
 	}
 	for _, c := range []struct{ from, to, says string }{
 		{`"rtp":"0.95"`, `"rtp":"88.2"`, `rtp "88.2": must be a decimal in quotes, above 0 and at most 1, like "0.9581"`},
-		{`"rtp":"0.95"`, `"rtp":0.95`, `key "modes.0.rtp" is a JSON number, but must be a string in quotes`},
+		{`"rtp":"0.95"`, `"rtp":0.95`, `key "modes[0].rtp" is a JSON number, but must be a string in quotes`},
 		{`"version":"1.0.0"`, `"version":"0.1"`, `version "0.1": must be three numbers, like 1.0.0`},
 		{`"name":"base"`, `"name":"ante bet"`, `"ante bet": the name must be a lower-case letter`},
 	} {

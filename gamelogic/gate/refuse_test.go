@@ -110,7 +110,7 @@ func TestCheck_Sheet(t *testing.T) {
 		"torn":          {"\"design\":{", "\"design\":", "par", "line 3"},
 		"unknown key":   {`"cost_x100"`, `"cost"`, "par", `unknown key "modes[0].cost"`},
 		"twice":         {`"id":0,`, `"id":0,"id":0,`, "par", `"modes[0].id" appears twice`},
-		"kind":          {`"cost_x100":100`, `"cost_x100":"100"`, "par", "modes.0.cost_x100"},
+		"kind":          {`"cost_x100":100`, `"cost_x100":"100"`, "par", "modes[0].cost_x100"},
 		"format":        {`"par":1`, `"par":2`, "par", "format 2"},
 		"no number":     {`"rtp":"0.5"`, `"rtp":"half"`, "par", `modes[0].rtp: "half" is not a number`},
 		"other game":    {`"id":"coin"`, `"id":"con"`, "par-mismatch", `id is "con" in the sheet and "coin" in the manifest`},

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"io"
 	"reflect"
+	"regexp"
 	"strings"
 )
 
@@ -32,6 +33,10 @@ func Check(b []byte, t reflect.Type) error {
 	return nil
 }
 
+// listIndex matches an index in a path of encoding/json, such as modes.0.rtp. No key is a number,
+// because Check admits only the fields of structs.
+var listIndex = regexp.MustCompile(`\.(\d+)`)
+
 // Kind rewrites a json.UnmarshalTypeError to name the key and the expected type, and
 // returns other errors unchanged. It complements Check, which ignores the types of
 // scalar values.
@@ -44,7 +49,7 @@ func Kind(err error) error {
 	if kind.Type.Kind() == reflect.String {
 		want += " in quotes"
 	}
-	return fmt.Errorf("key %q is a JSON %s, but must be a %s", kind.Field, kind.Value, want)
+	return fmt.Errorf("key %q is a JSON %s, but must be a %s", listIndex.ReplaceAllString(kind.Field, "[$1]"), kind.Value, want)
 }
 
 func value(d *json.Decoder, t reflect.Type, path string) error {
