@@ -147,6 +147,20 @@ func TestHandler_RefusesBadRequests(t *testing.T) {
 	}
 }
 
+func TestHandler_ExpiredTimeoutIsRetryable(t *testing.T) {
+	server := startServer(t, echoPlayer{})
+	request, err := http.NewRequestWithContext(t.Context(), http.MethodPost, server.URL+playPath, strings.NewReader(`{}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	request.Header.Set("Content-Type", "application/json")
+	request.Header.Set("Connect-Timeout-Ms", "0")
+	reply := send(t, server, request)
+	if reply.text("code") != "deadline_exceeded" || !strings.HasPrefix(reply.text("message"), "not_applied_retryable: unreadable_request: ") {
+		t.Errorf("status %d, body %v", reply.status, reply.body)
+	}
+}
+
 // TestHandler_AsksForAToken: HTTP libraries look for the header that a 401 needs.
 func TestHandler_AsksForAToken(t *testing.T) {
 	missing := api.Error(edgereelv1.Effect_EFFECT_NOT_APPLIED, "token_missing", connect.CodeUnauthenticated, "Sign in.", "no token")

@@ -64,6 +64,9 @@ func (w *statusWriter) refuseHeld(r *http.Request, writer *connecthttp.ErrorWrit
 		code = unknownPath
 	case original.Code == connect.CodeUnimplemented.String():
 		code = usual("wrong_content_encoding")
+	case original.Code == connect.CodeDeadlineExceeded.String():
+		code, original.Message = usual("unreadable_request"), "the request's timeout ended before the node could read it"
+		code.Status = connect.CodeDeadlineExceeded
 	default:
 		code = usual(codeMalformed)
 		code.Hint = "Correct the header, or leave it out."
