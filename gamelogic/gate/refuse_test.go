@@ -108,6 +108,7 @@ func TestCheck_Sheet(t *testing.T) {
 	for name, c := range map[string]struct{ from, to, name, says string }{
 		"none":          {coinPAR, "", "par", "no PAR sheet"},
 		"torn":          {"\"design\":{", "\"design\":", "par", "line 3"},
+		"comment":       {"\"design\":{", "\n\n  // ours\n\"design\":{", "par", "at line 5, column 3"},
 		"unknown key":   {`"cost_x100"`, `"cost"`, "par", `unknown key "modes[0].cost"`},
 		"twice":         {`"id":0,`, `"id":0,"id":0,`, "par", `"modes[0].id" appears twice`},
 		"kind":          {`"cost_x100":100`, `"cost_x100":"100"`, "par", "modes[0].cost_x100"},

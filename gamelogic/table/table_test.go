@@ -364,6 +364,7 @@ func TestImport_SaysWhatIsWrongAndWhere(t *testing.T) {
 		want       string
 	}{
 		"no JSON":         {"index.json", "{", "index.json, line 1"},
+		"wrong type":      {"index.json", "\n\n\n\n{\n\"modes\":\n1}", "index.json, line 7"},
 		"no cost":         {"index.json", strings.Replace(index, `"cost"`, `"price"`, 1), "mode 1 needs name, cost"},
 		"no modes":        {"index.json", `{"modes":[]}`, "lists no modes"},
 		"cost":            {"index.json", strings.Replace(index, "1.0", "1.005", 1), `mode "base" costs "1.005"`},

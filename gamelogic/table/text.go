@@ -143,7 +143,7 @@ func lineOf(text []byte, decoder *json.Decoder, err error) int {
 	case errors.As(err, &syntax):
 		offset = syntax.Offset - 1
 	case errors.As(err, &kind):
-		offset = kind.Offset
+		offset = kind.Offset + int64(len(text)-len(bytes.TrimLeft(text, " \t\r\n"))) // it counts from the value's start
 	case errors.Is(err, io.ErrUnexpectedEOF):
 		offset = int64(len(text))
 	}

@@ -8,7 +8,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"reflect"
 	"regexp"
 	"strings"
@@ -17,20 +16,14 @@ import (
 // Check validates a document against the type that it will be decoded into. It rejects
 // unknown keys, keys in the wrong case, duplicate keys and trailing data.
 func Check(b []byte, t reflect.Type) error {
+	// The tokenizer would report the end of the last valid token instead of the mistake.
+	if syntax, ok := errors.AsType[*json.SyntaxError](json.Unmarshal(b, new(json.RawMessage))); ok {
+		line, column := position(b, syntax.Offset)
+		return fmt.Errorf("invalid JSON: %w at line %d, column %d", syntax, line, column)
+	}
 	d := json.NewDecoder(bytes.NewReader(b))
 	d.UseNumber()
-	if err := value(d, t, ""); err != nil {
-		var syntax *json.SyntaxError
-		if errors.As(err, &syntax) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, io.EOF) {
-			line, column := position(b, d.InputOffset())
-			return fmt.Errorf("invalid JSON: %w after line %d, column %d", err, line, column)
-		}
-		return err
-	}
-	if _, err := d.Token(); !errors.Is(err, io.EOF) {
-		return errors.New("more than one JSON value")
-	}
-	return nil
+	return value(d, t, "")
 }
 
 // listIndex matches an index in a path of encoding/json, such as modes.0.rtp. No key is a number,
