@@ -28,7 +28,10 @@ func (o *Erase) apply(s *Shard) (*Result, error) {
 		return nil, refuse(CodeUnknownWallet, "no player is recorded for this wallet")
 	}
 	s.dropClaim(o.Lookup)
-	if s.version >= versionErasure {
+	switch {
+	case s.version >= versionReplay:
+		s.unlinked.put(o.Wallet, appendInt([]byte{1}, s.nowMS))
+	case s.version >= versionErasure:
 		s.unlinked.put(o.Wallet, []byte{1})
 	}
 	return &Result{Wallet: o.Wallet}, nil
@@ -37,3 +40,13 @@ func (o *Erase) apply(s *Shard) (*Result, error) {
 // Unlinked reports whether [Erase] has deleted a wallet's entry from this shard's directory. If the
 // wallet's own shard loses its last operations, that tells an erasure from a lost claim.
 func (s *Shard) Unlinked(id ID) bool { return s.unlinked.get(id) != nil }
+
+// UnlinkedMS returns the shard time at which [Erase] deleted a wallet's entry. It is 0 if that has
+// not happened, or happened before version 12.
+func (s *Shard) UnlinkedMS(id ID) int64 {
+	value := s.unlinked.get(id)
+	if len(value) <= 1 {
+		return 0
+	}
+	return (&reader{b: value[1:]}).int()
+}

@@ -60,10 +60,14 @@ func closedWallets(newest []*wallet.Shard) map[wallet.ID]bool {
 				return nil
 			}
 			closed[id] = true
+			lastStepMS := sh.ClosedMS(id)
+			for _, directory := range newest {
+				lastStepMS = max(lastStepMS, directory.UnlinkedMS(id))
+			}
 			_, siblings := sh.SharedLimits(id)
 			for _, sibling := range siblings {
 				// An erasure closes all of a player's wallets before it unlinks any.
-				if !isClosed || endsBefore(newest, sibling.Wallet, sh.ClosedMS(id)) {
+				if !isClosed || endsBefore(newest, sibling.Wallet, lastStepMS) {
 					closed[sibling.Wallet] = true
 				}
 			}
@@ -77,12 +81,12 @@ func isUnlinked(newest []*wallet.Shard, id wallet.ID) bool {
 	return slices.ContainsFunc(newest, func(directory *wallet.Shard) bool { return directory.Unlinked(id) })
 }
 
-// endsBefore reports whether no state of a wallet is as late as a sibling's closing, which may be
-// unknown. A wallet that was still open after that has received a deposit, and stays open.
-func endsBefore(newest []*wallet.Shard, id wallet.ID, closedMS int64) bool {
-	return closedMS != 0 && !slices.ContainsFunc(newest, func(home *wallet.Shard) bool {
+// endsBefore reports whether no state of a wallet is as late as a step of a sibling's erasure, whose
+// time may be unknown. A wallet that was still open after that has received a deposit, and stays open.
+func endsBefore(newest []*wallet.Shard, id wallet.ID, stepMS int64) bool {
+	return stepMS != 0 && !slices.ContainsFunc(newest, func(home *wallet.Shard) bool {
 		_, exists := home.WalletBlock(id)
-		return exists && home.Head().TimeMS >= closedMS
+		return exists && home.Head().TimeMS >= stepMS
 	})
 }
 

@@ -1,6 +1,7 @@
 package shardsettings_test
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/edgereel/edgereel/internal/cluster/shardsettings"
@@ -56,7 +57,8 @@ func TestFindErasures_CoverThePlayersOtherWallets(t *testing.T) {
 	}
 	link := &wallet.SyncLimits{Wallet: euros, Siblings: []wallet.SharedLimits{{Sibling: wallet.Sibling{Wallet: dollars, Currency: "USD"}}}}
 	// Only a third shard has a trace of the erasure.
-	unlinking := shardAt(erasedMS, wallet.ID{3}, &wallet.Claim{Operator: "shop", Currency: "EUR", Wallet: euros, Lookup: wallet.Hash{9}}, &wallet.Erase{Wallet: euros, Lookup: wallet.Hash{9}})
+	unlink := []wallet.Op{&wallet.Claim{Operator: "shop", Currency: "EUR", Wallet: euros, Lookup: wallet.Hash{9}}, &wallet.Erase{Wallet: euros, Lookup: wallet.Hash{9}}}
+	unlinking := shardAt(erasedMS, wallet.ID{3}, unlink...)
 	early := []*wallet.Shard{shardAt(erasedMS-1, euros, link), shardAt(erasedMS-1, dollars), unlinking}
 	if found, err := shardsettings.FindErasures(early, early); err != nil || len(found[early[0]].Wallets) != 1 || len(found[early[1]].Wallets) != 1 || len(found[unlinking].Wallets) != 0 {
 		t.Errorf("an unlinked wallet and its sibling must be closed: %v, %v", found, err)
@@ -67,14 +69,29 @@ func TestFindErasures_CoverThePlayersOtherWallets(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// In a shard that ends later, a deposit has overtaken the erasure.
-	for endMS, erased := range map[int64]bool{erasedMS - 1: true, erasedMS + 1: false} {
-		other := shardAt(endMS, dollars)
-		states := []*wallet.Shard{erasing, other}
+	unlinking, err = wallet.Restore(shardAt(erasedMS+20, wallet.ID{3}, unlink...).Snapshot())
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, c := range map[string]struct {
+		endMS  int64
+		states []*wallet.Shard
+		erased bool
+	}{
+		"before the closing":                      {erasedMS - 1, []*wallet.Shard{erasing}, true},
+		"a deposit overtook the erasure":          {erasedMS + 1, []*wallet.Shard{erasing}, false},
+		"between the closing and the unlinking":   {erasedMS + 1, []*wallet.Shard{erasing, unlinking}, true},
+		"an earlier restore left the wallet open": {erasedMS + 21, []*wallet.Shard{erasing, unlinking}, false},
+	} {
+		other := shardAt(c.endMS, dollars)
+		states, byID := slices.Concat(c.states, []*wallet.Shard{other}), map[uint32]*wallet.Shard{}
+		for i, sh := range states {
+			byID[uint32(i+1)] = sh
+		}
 		found, err := shardsettings.FindErasures(states, states)
-		lost := shardsettings.LostClaims(map[uint32]*wallet.Shard{1: erasing, 2: other}, []uint32{1})
-		if err != nil || (len(found[other].Wallets) == 1) != erased || (len(lost[1]) == 0) != erased {
-			t.Errorf("a shard that ends %d ms later closes %v, and gets the claims %v: %v", endMS-erasedMS, found[other].Wallets, lost, err)
+		relinked := slices.ContainsFunc(shardsettings.LostClaims(byID, []uint32{1})[1], func(c wallet.Claim) bool { return c.Wallet == dollars })
+		if closed := len(found[other].Wallets) == 1; err != nil || closed != c.erased || relinked == c.erased {
+			t.Errorf("%s: the sibling is closed: %t, and linked again: %t: %v", name, closed, relinked, err)
 		}
 	}
 }
