@@ -69,5 +69,8 @@ func (b *backupRestore) printReopening(out io.Writer, r *restoreReport, title, a
 			fmt.Fprintf(out, "  - Review the %s (%d): %s\n", list.what, list.rows, filepath.Join(b.Out, list.file))
 		}
 	}
+	if r.Restored.UnclaimedWallets > 0 {
+		fmt.Fprintln(out, "    Do not pay out a wallet that is listed as erased, because it was empty when its player was erased.")
+	}
 	fmt.Fprintln(out, "  - Each node's wrap-key.txt is next to its keys. If you used a key provider, set it again: edgereel node wrap --help")
 }

@@ -196,7 +196,11 @@ func (r *walletReport) print(out io.Writer) error {
 		fmt.Fprintf(table, "last round\t%s\n", r.LastRound)
 	}
 	if b := r.Blocked; b != nil {
-		fmt.Fprintf(table, "blocked\tfrom %s since %s (UTC), by %s: %s\n", b.from(), clockTime(b.TimeMS), printable(b.Person), printable(b.Reason))
+		by := ""
+		if b.Person != "" { // an erased player's block names nobody
+			by = ", by " + printable(b.Person)
+		}
+		fmt.Fprintf(table, "blocked\tfrom %s since %s (UTC)%s: %s\n", b.from(), clockTime(b.TimeMS), by, printable(b.Reason))
 	}
 	if r.Play != nil {
 		r.Play.addRows(table)

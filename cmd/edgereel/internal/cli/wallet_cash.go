@@ -152,7 +152,7 @@ func (c *cashFlags) book(ctx context.Context, std *streams, sum *sumFlags, send 
 	}
 	switch {
 	case report.Tombstone:
-		text += "; the original never arrived and will be refused"
+		text += "; the original is not in the ledger, and will be refused if it arrives"
 	case report.ShortfallMinor != 0:
 		text += fmt.Sprintf("; %s was spent already and is owed", money(report.ShortfallMinor))
 	}

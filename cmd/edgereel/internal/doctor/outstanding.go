@@ -6,21 +6,27 @@ import (
 	"slices"
 )
 
+// The steps take the brand as their argument. A login's name includes it, because one person may work
+// for several brands.
+const (
+	loginStep    = "log in with `edgereel cluster issue-token NAME --operator %[1]s --role operator --login | edgereel cluster login - --name NAME-%[1]s`"
+	paymentSteps = "; cancel any mistaken payment with `edgereel wallet reverse WALLET --original ID --transaction NEW --reason TEXT --cluster NAME-%[1]s`" +
+		"; then run `edgereel wallet rebook DIR/undone-cash.csv --cluster NAME-%[1]s` with the restore's directory, which books what the casino has not repeated"
+	roundSteps = ", and run `edgereel round list --cluster NAME-%[1]s`" +
+		"; two people then run `edgereel round resolve ROUND --as refund --reason TEXT --cluster NAME-%[1]s`, or `--as pay-win-so-far` if the round has won more than it cost"
+)
+
 // outstanding reports what each brand has yet to do after a restore or an incident.
 func (c *cluster) outstanding() {
 	undone, frozen := c.countByBrand("edgereel_undone_payments"), c.countByBrand("edgereel_frozen_rounds")
 	for _, brand := range slices.Sorted(maps.Keys(undone)) {
 		c.warn("payments of "+brand, fmt.Sprintf("a restore has undone payments (%d); what they took out of a wallet is reserved", undone[brand]),
-			staffLogin(brand)+"; cancel any mistaken payment with `edgereel wallet reverse`; then have the casino repeat its calls, or run `edgereel wallet rebook DIR/undone-cash.csv --cluster NAME` with the restore's directory")
+			fmt.Sprintf(loginStep+paymentSteps, brand))
 	}
 	for _, brand := range slices.Sorted(maps.Keys(frozen)) {
 		c.warn("rounds of "+brand, fmt.Sprintf("frozen rounds (%d) hold their players' stakes and wins", frozen[brand]),
-			staffLogin(brand)+", and run `edgereel round list --cluster NAME`; two people then run `edgereel round resolve ROUND --as refund --reason TEXT --cluster NAME`, or `--as pay-win-so-far` if the round has won more than it cost")
+			fmt.Sprintf(loginStep+roundSteps, brand))
 	}
-}
-
-func staffLogin(brand string) string {
-	return "log in with `edgereel cluster issue-token NAME --operator " + brand + " --role operator --login | edgereel cluster login - --name NAME`"
 }
 
 // countByBrand sums a gauge over the shards, and omits the brands with 0. Of a shard's replicas, the
