@@ -26,7 +26,7 @@ type dataFileKind struct {
 	pattern string
 	// target, if set, is the text whose middle byte is flipped.
 	target string
-	// packed kinds exist only if a shard has filled a pack, which packJournal arranges.
+	// packed kinds exist only if a shard has had enough payments to fill a pack, which packJournal arranges.
 	packed bool
 	// restored kinds exist only after a restore.
 	restored bool
@@ -42,6 +42,8 @@ var dataFileKinds = []dataFileKind{
 	{name: "open journal segment", pattern: `journal/\w+/\d+\.seg`},
 	{name: "journal pack", pattern: `journal/\w+/\d+-\d+\.pack sealed`, packed: true},
 	{name: "scrub position", pattern: `journal/\w+/scrubbed( sealed)?`, packed: true},
+	{name: "key file", pattern: `expired/\d+/\w+\.keys`, packed: true},
+	{name: "key file index", pattern: `expired/\d+/[\w-]+\.index`, packed: true},
 	{name: "Merkle roots", pattern: `roots/\d+`},
 	{name: "journal watermark", pattern: `journal/\w+/synced`},
 	{name: "archive index", pattern: `journal/\w+/archived`},
@@ -62,6 +64,10 @@ var dataFileKinds = []dataFileKind{
 	{name: "snapshot", pattern: `snapshots/\w+/[\d-]+\.snap( sealed)?`},
 	{name: "Raft log", pattern: `log/\d+\.log`},
 	{name: "node database", pattern: `node\.db`},
+}
+
+func kindsNamed(names ...string) []dataFileKind {
+	return slices.DeleteFunc(slices.Clone(dataFileKinds), func(k dataFileKind) bool { return !slices.Contains(names, k.name) })
 }
 
 // setAsideFiles matches what a node keeps of corrupt data, or had not finished writing.

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"fmt"
 	"path/filepath"
-	"slices"
 	"syscall"
 	"time"
 
@@ -15,7 +14,7 @@ import (
 const dayPackedShard = 1
 
 // packJournal fills a shard's first 64 segments while the players play, and waits until a pack
-// has replaced them. Without an archive, it then corrupts a voter's pack.
+// has replaced them. Without an archive, it then corrupts a voter's pack and key files.
 func (d *day) packJournal() {
 	if d.done.has("archive") {
 		d.fillPack()
@@ -31,6 +30,7 @@ func (d *day) packJournal() {
 		d.await("a pack on "+node, func() error { return d.checkPacked(d.packedJournal(node)) })
 	}
 	d.corruptPack(d.voters[0])
+	d.corruptKinds(d.voters[0], kindsNamed("key file", "key file index"))
 }
 
 func (d *day) fillPack() {
@@ -72,7 +72,7 @@ func (d *day) awaitArchivedPack() {
 func (d *day) corruptPack(node string) {
 	path := d.glob(d.packedJournal(node), "*.pack")[0]
 	intact := readFile(d.t, path)
-	d.corruptKinds(node, slices.DeleteFunc(slices.Clone(dataFileKinds), func(k dataFileKind) bool { return k.name != "journal pack" }))
+	d.corruptKinds(node, kindsNamed("journal pack"))
 	d.await("the repair of the pack", func() error {
 		if !bytes.Equal(readFile(d.t, path), intact) {
 			return fmt.Errorf("%s is still corrupt", path)
