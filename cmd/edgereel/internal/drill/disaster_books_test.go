@@ -236,11 +236,13 @@ type remains struct {
 type doubts struct {
 	claims   map[account]string
 	erasures map[player]bool
+	// blocks are newer lists that an erasure has sent to other shards, if those already had a copy.
+	blocks map[player]blockList
 }
 
 // survive returns what the ledger must hold after the disaster.
 func (r remains) survive(before *books, players []player) (*books, doubts) {
-	b, open := newBooks(), doubts{map[account]string{}, map[player]bool{}}
+	b, open := newBooks(), doubts{map[account]string{}, map[player]bool{}, map[player]blockList{}}
 	for id, w := range before.wallets {
 		if w = r.ends[w.shard].wallets[id]; w != nil {
 			if b.wallets[id] = w.clone(); r.mark != nil {
@@ -271,6 +273,11 @@ func (r remains) survive(before *books, players []player) (*books, doubts) {
 		}
 		newest = slices.MaxFunc(append(lists, newest), func(a, b blockList) int { return a.version - b.version })
 		b.setBlocks(p, newest)
+		for _, end := range r.ends {
+			if end.erased[p] && end.blocks[p].version > max(newest.version, open.blocks[p].version) {
+				open.blocks[p] = end.blocks[p]
+			}
+		}
 		if open.erasures[p] = erased > 0; erased == len(directory) {
 			b.erase(p)
 		}

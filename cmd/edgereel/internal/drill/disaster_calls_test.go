@@ -67,6 +67,10 @@ func (m *disasterModel) do(who string, c call) bool {
 	m.t.Helper()
 	mayOpen := m.books.claims[c.account] != "" || !m.books.blocks[c.player].blocked()
 	err := m.send(c)
+	// After an attempt at a stopped voter, even a refusal is unknown. A casino then asks again.
+	for retries := 3; retries > 0 && err != nil && client.EffectOf(err) == client.Unknown; retries-- {
+		err = m.send(c)
+	}
 	m.t.Logf("%s: %v: %s", who, c, outcome(err))
 	if c.kind == callOpen {
 		m.wantOutcome(mayOpen, err)
@@ -213,13 +217,7 @@ func (m *disasterModel) compare(players ...player) {
 	m.t.Helper()
 	for _, p := range players {
 		blocks, listed := m.books.blocks[p], m.listed(p)
-		var ids []string
-		for _, b := range listed.GetBlocks() {
-			if b.GetActive() {
-				ids = append(ids, b.GetBlockId())
-			}
-		}
-		if want := slices.Sorted(maps.Keys(blocks.inForce)); !slices.Equal(slices.Sorted(slices.Values(ids)), want) {
+		if ids, want := activeIDs(listed), slices.Sorted(maps.Keys(blocks.inForce)); !slices.Equal(ids, want) {
 			m.t.Fatalf("%v has the blocks %q, want %q", p, ids, want)
 		}
 		var claimed []string
@@ -248,6 +246,16 @@ func (m *disasterModel) compare(players ...player) {
 	}
 }
 
+func activeIDs(listed *edgereelv1.ListBlocksResponse) (ids []string) {
+	for _, b := range listed.GetBlocks() {
+		if b.GetActive() {
+			ids = append(ids, b.GetBlockId())
+		}
+	}
+	slices.Sort(ids)
+	return ids
+}
+
 func (m *disasterModel) listed(p player) *edgereelv1.ListBlocksResponse {
 	return must(m.casinos[p.brand].ListBlocks(m.t.Context(), p.name))(m.t)
 }
@@ -274,6 +282,9 @@ func (m *disasterModel) show(brand, id string) shown {
 // and whether a wallet of which only the entry has survived is open again.
 func (m *disasterModel) resolve(open doubts) {
 	for _, p := range m.players {
+		if newer, inDoubt := open.blocks[p]; inDoubt && slices.Equal(activeIDs(m.listed(p)), slices.Sorted(maps.Keys(newer.inForce))) {
+			m.books.setBlocks(p, newer)
+		}
 		listed := m.listed(p).GetWallets()
 		for id := range m.books.walletsOf(p) {
 			if open.erasures[p] && must(m.casinos[p.brand].GetWallet(m.t.Context(), id, false))(m.t).GetBlock().GetReason() == wallet.ErasedReason {
