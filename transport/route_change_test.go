@@ -41,17 +41,20 @@ func TestRouteChange_SnapshotKeepsItsLanes(t *testing.T) {
 // One lane fills this link, so the pool must never mistake its own queue for the route.
 //
 // The order of goroutines varies the time. On the longer route it is 67 s with a standard deviation
-// of 2 s, and 87 s if the pool does not become more patient. The limit lies halfway between them.
+// of 2 s, and 87 s if the pool does not become more patient. Its limit lies halfway between them.
 func TestRouteChange_ThinLinkKeepsFewLanes(t *testing.T) {
 	tier.CI(t)
 	longer := withRoute(thinLink, 300*time.Millisecond, 0)
-	for name, paths := range map[string][2]simnet.Path{
-		"steady": {thinLink, thinLink}, "longer": {longer, longer}, "longer and back": {longer, thinLink},
+	for name, c := range map[string]struct {
+		first, second simnet.Path
+		limitSeconds  float64
+	}{
+		"steady": {thinLink, thinLink, 70}, "longer": {longer, longer, 77}, "longer and back": {longer, thinLink, 70},
 	} {
 		t.Run(name, func(t *testing.T) {
 			onRaftLink(t, 1, thinLink, func(t *testing.T, l *raftLink) {
-				time.AfterFunc(3*time.Second, func() { l.net.SetLink("a", "b", paths[0]) })
-				time.AfterFunc(20*time.Second, func() { l.net.SetLink("a", "b", paths[1]) })
+				time.AfterFunc(3*time.Second, func() { l.net.SetLink("a", "b", c.first) })
+				time.AfterFunc(20*time.Second, func() { l.net.SetLink("a", "b", c.second) })
 				leader, sent, pool := l.group(1), make(chan error, 1), l.a.pool("b")
 				go func() { sent <- sendSnapshot(leader, 0, 12e6) }()
 				var lanes, seconds float64
@@ -61,8 +64,8 @@ func TestRouteChange_ThinLinkKeepsFewLanes(t *testing.T) {
 					pool.mu.Unlock()
 				}
 				l.must(<-sent)
-				if t.Logf("%.1f lanes for %.0f s", lanes/seconds, seconds); lanes/seconds > 2.5 || seconds > 77 {
-					t.Error("want at most 2.5 lanes on average, and at most 77 s")
+				if t.Logf("%.1f lanes for %.0f s", lanes/seconds, seconds); lanes/seconds > 2.5 || seconds > c.limitSeconds {
+					t.Errorf("want at most 2.5 lanes on average, and at most %.0f s", c.limitSeconds)
 				}
 			})
 		})
