@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/wallet"
@@ -68,7 +69,7 @@ func (m *disasterModel) do(who string, c call) bool {
 	mayOpen := m.books.claims[c.account] != "" || !m.books.blocks[c.player].blocked()
 	err := m.send(c)
 	// After an attempt at a stopped voter, even a refusal is unknown. A casino then asks again.
-	for retries := 3; retries > 0 && err != nil && client.EffectOf(err) == client.Unknown; retries-- {
+	if err != nil && client.EffectOf(err) == client.Unknown && api.Decided(client.CodeOf(err)) {
 		err = m.send(c)
 	}
 	m.t.Logf("%s: %v: %s", who, c, outcome(err))
