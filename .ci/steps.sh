@@ -9,9 +9,9 @@ export CGO_ENABLED=0
 
 # .ci/run runs the race detector on these directories and on these tests of consensus, which
 # are the path of a request and a node's background work. .ci/long covers the rest.
-RACE_DIRECTORIES='client|node/(gateway|leader|router|internal/.*)|transport/(play|raftnet)'
+RACE_DIRECTORIES='client|node/(gateway|leader|router|brands|jackpots|seamless|peers|feed|history|trust|(gateway|feed|cluster|recovery)/.*|backup/(fence|shipper)|history/retention|mesh/(clustertime|links|meshcall|relay)|releases/(alarms|catalog|checks|demo|draws|gamesite|review)|shards/datadir|telemetry/spans|trust/(access|digests|identity|staff))|transport/(play|raftnet)'
 # These take many minutes under the detector, so .ci/run tests them without it.
-RACE_SLOW='node/internal/(backup/shipper|cluster/rebalance)'
+RACE_SLOW='node/(backup/shipper|cluster/rebalance)'
 RACE_CONSENSUS_TESTS='^Test(Pipeline|WalletQueues|Machine|Guard)_'
 
 # A step that this host cannot run prints the reason and returns this status.
@@ -44,8 +44,8 @@ install_toolchains() {
 	run_installer sdk/install.sh newest client
 	run_installer deploy/prometheus/install.sh
 	run_installer deploy/vault/install.sh
-	run_installer internal/testkit/servers/install.sh
-	run_installer internal/testkit/binaries/install.sh
+	run_installer testkit/servers/install.sh
+	run_installer testkit/binaries/install.sh
 	run_installer deploy/helm/install.sh
 	run_installer deploy/image/install.sh
 }

@@ -147,7 +147,7 @@ var namesCode = regexp.MustCompile(`(?:[cC]ode\w*(?: +[\w.]*Code)? +=|[cC]ode:|\
 
 func TestCodes_AreThoseOfTheSource(t *testing.T) {
 	used := map[string]string{}
-	for _, folder := range []string{"../api", "../wallet", "../consensus", "../node", "../internal/cluster/keystore"} {
+	for _, folder := range []string{"../api", "../wallet", "../consensus", "../node", "../node/trust/keystore"} {
 		err := filepath.WalkDir(folder, func(path string, _ fs.DirEntry, err error) error {
 			if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
 				return err

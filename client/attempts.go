@@ -9,7 +9,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/edgereel/edgereel/internal/util/stall"
+	"github.com/edgereel/edgereel/internal/stall"
 )
 
 // attemptLifetime is how long an attempt stays open. It exceeds the 5 s after which a node

@@ -13,8 +13,8 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/cluster/sockets"
 	"github.com/edgereel/edgereel/transport"
+	"github.com/edgereel/edgereel/transport/sockets"
 )
 
 // Node identifies a node and its public address.

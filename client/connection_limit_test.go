@@ -16,9 +16,9 @@ import (
 	"github.com/quic-go/quic-go"
 
 	"github.com/edgereel/edgereel/client"
-	"github.com/edgereel/edgereel/internal/testkit/loopback"
-	"github.com/edgereel/edgereel/internal/util/connlimit"
+	"github.com/edgereel/edgereel/testkit/loopback"
 	"github.com/edgereel/edgereel/transport"
+	"github.com/edgereel/edgereel/transport/connlimit"
 	"github.com/edgereel/edgereel/transport/play"
 )
 

@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/client"
-	"github.com/edgereel/edgereel/internal/chaos/continents"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/testkit/tier"
 	"github.com/edgereel/edgereel/transport"
 	"github.com/edgereel/edgereel/transport/simnet"
+	"github.com/edgereel/edgereel/transport/simnet/continents"
 )
 
 // Beyond 200 ms, QUIC measures no round trip during the handshake, and assumes 100 ms.

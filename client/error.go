@@ -10,7 +10,7 @@ import (
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/internal/util/stall"
+	"github.com/edgereel/edgereel/internal/stall"
 	"github.com/edgereel/edgereel/transport"
 )
 

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/testkit/poll"
+	"github.com/edgereel/edgereel/testkit/poll"
 )
 
 // BenchmarkIdle has players who stop playing at the same moment, each with a client of his

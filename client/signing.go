@@ -10,8 +10,8 @@ import (
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/api/signing"
 	"github.com/edgereel/edgereel/api/token"
-	"github.com/edgereel/edgereel/internal/casino/signing"
 )
 
 // ParseSigningKey reads an Ed25519 private key for Config.SigningKey, in PEM or as a JWK.

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/util/wait"
+	"github.com/edgereel/edgereel/internal/wait"
 )
 
 // verdictEvery is how often a replica that stopped because of a suspected divergence

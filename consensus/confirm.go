@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"sync"
 
-	"github.com/edgereel/edgereel/internal/util/wait"
+	"github.com/edgereel/edgereel/internal/wait"
 )
 
 // ConfirmHead returns this replica's newest sequence once a quorum of the voters has the

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	stalls "github.com/edgereel/edgereel/internal/util/stall"
+	stalls "github.com/edgereel/edgereel/internal/stall"
 	"github.com/edgereel/edgereel/storage"
 )
 

@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/testkit/poll"
+	"github.com/edgereel/edgereel/testkit/poll"
 	"github.com/edgereel/edgereel/wallet"
 )
 

@@ -10,8 +10,8 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/testkit/poll"
 )
 
 // TestTail_BehindASnapshot: a deposed leader's log ends behind the next one's snapshot,

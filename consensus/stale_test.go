@@ -9,7 +9,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/edgereel/edgereel/internal/testkit/poll"
+	"github.com/edgereel/edgereel/testkit/poll"
 	"github.com/edgereel/edgereel/wallet"
 )
 

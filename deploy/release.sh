@@ -13,7 +13,7 @@ cd "$(dirname "$0")/.."
 umask 022
 export LC_ALL=C TZ=UTC
 
-version_file=internal/util/stamp/stamp.go
+version_file=internal/stamp/stamp.go
 version=$(git show "HEAD:$version_file" | sed -n 's/^const Release = "\(.*\)"$/\1/p')
 if [[ ! $version =~ ^[0-9]+\.[0-9]+\.[0-9]+(-[0-9A-Za-z.]+)?$ ]]; then
 	echo "nothing was built: $version_file needs a version like 1.2.0 or 1.2.0-rc.1" >&2
@@ -43,7 +43,7 @@ git archive "$commit" | tar -x -C "$work/source"
 
 # build ARCHITECTURE FILE
 build() {
-	local stamp=github.com/edgereel/edgereel/internal/util/stamp
+	local stamp=github.com/edgereel/edgereel/internal/stamp
 	(cd "$work/source" && CGO_ENABLED=0 GOOS=linux GOARCH=$1 GOAMD64=v1 GOARM64=v8.0 GOEXPERIMENT='' GOFLAGS='' GOWORK=off \
 		go build -trimpath -buildvcs=false -ldflags "-s -w -X $stamp.Revision=${commit:0:12}" -o "$2" ./cmd/edgereel)
 }

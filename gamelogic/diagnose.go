@@ -9,9 +9,9 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/edgereel/edgereel/internal/util/roundscript"
-	"github.com/edgereel/edgereel/internal/util/termtext"
-	"github.com/edgereel/edgereel/internal/util/wasmdebug"
+	"github.com/edgereel/edgereel/gamelogic/roundscript"
+	"github.com/edgereel/edgereel/gamelogic/wasmread"
+	"github.com/edgereel/edgereel/internal/termtext"
 )
 
 // This file implements HostConfig.Diagnose. Its code runs only after a call has failed.
@@ -64,7 +64,7 @@ func (m *Module) explain(in *instance, trap *TrapError, engineErr error) error {
 func (m *Module) frames(engineErr error) (frames []string) {
 	for _, match := range engineFrame.FindAllStringSubmatch(engineErr.Error(), -1) {
 		index, _ := strconv.ParseUint(match[1], 10, 32) // the engine printed it
-		switch name := wasmdebug.Demangle(m.names[uint32(index)]); {
+		switch name := wasmread.Demangle(m.names[uint32(index)]); {
 		case name == "":
 			frames = append(frames, "function "+match[1])
 		case !panicFrame.MatchString(name):

@@ -11,7 +11,7 @@ import (
 
 	"github.com/edgereel/edgereel/gamelogic/internal/dirty"
 	"github.com/edgereel/edgereel/gamelogic/meter"
-	"github.com/edgereel/edgereel/internal/util/wasmdebug"
+	"github.com/edgereel/edgereel/gamelogic/wasmread"
 )
 
 // Module is one loaded game: compiled code, its manifest and its instances.
@@ -73,7 +73,7 @@ func newModule(ctx context.Context, h *Host, digest [32]byte, wasm []byte, versi
 		m.wasm = wasm
 	}
 	if h.cfg.Diagnose {
-		m.names = wasmdebug.FunctionNames(wasm)
+		m.names = wasmread.FunctionNames(wasm)
 	}
 	m.idle, m.spare = make(chan *instance, h.cfg.MaxPerModule), make(chan struct{}, h.cfg.MaxPerModule)
 	m.globals = append(report.Globals, meter.FuelExport, meter.StackExport)

@@ -13,7 +13,7 @@ import (
 	"github.com/edgereel/edgereel/gamelogic/proof"
 	"github.com/edgereel/edgereel/games"
 	"github.com/edgereel/edgereel/games/par"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/testkit/tier"
 )
 
 func loadModule(t *testing.T, g games.Game) (*gamelogic.Module, *par.Sheet) {

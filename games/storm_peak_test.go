@@ -15,7 +15,7 @@ import (
 	"github.com/edgereel/edgereel/gamelogic/gate"
 	"github.com/edgereel/edgereel/games"
 	"github.com/edgereel/edgereel/games/par"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/testkit/tier"
 )
 
 func stormPeak(t *testing.T) games.Game {

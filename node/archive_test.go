@@ -10,12 +10,12 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
-	"github.com/edgereel/edgereel/internal/backup/target"
-	"github.com/edgereel/edgereel/internal/testkit/loopback"
-	"github.com/edgereel/edgereel/internal/testkit/poll"
-	"github.com/edgereel/edgereel/internal/testkit/s3test"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/storage/objectstore/target"
+	"github.com/edgereel/edgereel/testkit/loopback"
+	"github.com/edgereel/edgereel/testkit/poll"
+	"github.com/edgereel/edgereel/testkit/servers"
+	"github.com/edgereel/edgereel/testkit/tier"
 )
 
 // Three nodes share an archive. Everything is read and verified through it, and a node that
@@ -90,7 +90,7 @@ func (c *cluster) depositUntilArchived(t *testing.T, wallet string, from int) {
 
 func TestNode_ArchiveMovesToS3(t *testing.T) {
 	tier.CI(t)
-	folder, bucket := t.TempDir(), s3test.Start(t)
+	folder, bucket := t.TempDir(), servers.Start(t)
 	c := newClusterWith(t, func(cfg *config.Config) {
 		cfg.Storage.Archive = config.Archive{Folder: folder, AfterHours: 1e-4}
 	})

@@ -13,10 +13,10 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/api/token"
-	"github.com/edgereel/edgereel/internal/testkit/nodes"
-	"github.com/edgereel/edgereel/internal/testkit/poll"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
-	"github.com/edgereel/edgereel/node/internal/recovery/datadir"
+	"github.com/edgereel/edgereel/node/shards/datadir"
+	"github.com/edgereel/edgereel/testkit/nodes"
+	"github.com/edgereel/edgereel/testkit/poll"
+	"github.com/edgereel/edgereel/testkit/tier"
 )
 
 // The registry's only voter fails, while the shard keeps its quorum.

@@ -16,14 +16,14 @@ import (
 
 	"github.com/edgereel/edgereel/api"
 	rpc "github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
+	"github.com/edgereel/edgereel/api/signing"
 	"github.com/edgereel/edgereel/api/token"
-	"github.com/edgereel/edgereel/internal/casino/signing"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/node/brands"
 	"github.com/edgereel/edgereel/node/gateway"
-	"github.com/edgereel/edgereel/node/internal/casino/brands"
 	"github.com/edgereel/edgereel/node/leader"
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/node/router"
+	"github.com/edgereel/edgereel/testkit/tier"
 )
 
 // rolePair is a token in the name of acme with one or two roles. Its form is "personal",

@@ -17,10 +17,10 @@ import (
 	"github.com/edgereel/edgereel/api/token"
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/games"
-	"github.com/edgereel/edgereel/internal/testkit/nodes"
-	"github.com/edgereel/edgereel/internal/testkit/poll"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/testkit/nodes"
+	"github.com/edgereel/edgereel/testkit/poll"
+	"github.com/edgereel/edgereel/testkit/tier"
 	"github.com/edgereel/edgereel/wallet"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/edgereel/edgereel/internal/testkit/loopback"
+	"github.com/edgereel/edgereel/testkit/loopback"
 )
 
 // TestStart_DamagedCompiledModules: what only saves time never keeps a node from starting.

@@ -9,8 +9,8 @@ import (
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/games"
-	"github.com/edgereel/edgereel/internal/testkit/poll"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/testkit/poll"
+	"github.com/edgereel/edgereel/testkit/tier"
 	"github.com/edgereel/edgereel/wallet"
 )
 

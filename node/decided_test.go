@@ -9,8 +9,8 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
-	"github.com/edgereel/edgereel/internal/testkit/loopback"
 	"github.com/edgereel/edgereel/node/gateway"
+	"github.com/edgereel/edgereel/testkit/loopback"
 )
 
 // testDecidedKeyAnswersFirst repeats decided keys under an expired token and an

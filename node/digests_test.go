@@ -11,8 +11,8 @@ import (
 	"time"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/node/registry"
+	"github.com/edgereel/edgereel/testkit/poll"
 )
 
 func TestDigests_VotersAndEdgesReachTheAuditLog(t *testing.T) {

@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/cluster/sockets"
-	"github.com/edgereel/edgereel/internal/testkit/loopback"
+	"github.com/edgereel/edgereel/testkit/loopback"
 	"github.com/edgereel/edgereel/transport"
+	"github.com/edgereel/edgereel/transport/sockets"
 )
 
 // TestReload_TakesANewAuthority: a running node changes its certificate for one of another

@@ -13,9 +13,9 @@ import (
 	"testing/fstest"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/internal/testkit/poll"
-	"github.com/edgereel/edgereel/internal/web/frontend"
+	"github.com/edgereel/edgereel/testkit/poll"
 	"github.com/edgereel/edgereel/wallet"
+	"github.com/edgereel/edgereel/web/frontend"
 )
 
 // getPage requests a URL from one node, as a load balancer would, until it has the status.

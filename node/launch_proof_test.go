@@ -8,7 +8,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/api/token"
-	"github.com/edgereel/edgereel/chaos/verify"
+	"github.com/edgereel/edgereel/audit/verify"
 )
 
 // testProofs makes all calls at the edge.

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/edgereel/edgereel/internal/testkit/loopback"
-	"github.com/edgereel/edgereel/internal/testkit/poll"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/testkit/loopback"
+	"github.com/edgereel/edgereel/testkit/poll"
+	"github.com/edgereel/edgereel/testkit/tier"
 )
 
 // A node that has lost its majority says so once, not with each election that fails.

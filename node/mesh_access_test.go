@@ -21,18 +21,18 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/api/token"
-	"github.com/edgereel/edgereel/internal/cluster/keystore"
-	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/node"
-	"github.com/edgereel/edgereel/node/internal/cluster/members"
-	"github.com/edgereel/edgereel/node/internal/mesh/access"
-	"github.com/edgereel/edgereel/node/internal/mesh/forward"
-	"github.com/edgereel/edgereel/node/internal/mesh/relay"
+	"github.com/edgereel/edgereel/node/cluster/members"
 	"github.com/edgereel/edgereel/node/leader"
-	"github.com/edgereel/edgereel/node/membership"
+	"github.com/edgereel/edgereel/node/mesh/membership"
+	"github.com/edgereel/edgereel/node/mesh/meshcall"
+	"github.com/edgereel/edgereel/node/mesh/relay"
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/node/router"
 	"github.com/edgereel/edgereel/node/seeds"
+	"github.com/edgereel/edgereel/node/trust/access"
+	"github.com/edgereel/edgereel/node/trust/keystore"
+	"github.com/edgereel/edgereel/testkit/poll"
 	"github.com/edgereel/edgereel/transport"
 )
 
@@ -220,8 +220,8 @@ func TestEdge_HasNoMoreRightsThanItsCallers(t *testing.T) {
 			if text != "" {
 				head.Credentials = &edgereelv1.Credentials{Token: text}
 			}
-			err := forward.Call(ctx, edge.rpc, voter, method, head, req, res)
-			if !forward.Answered(err) {
+			err := meshcall.Call(ctx, edge.rpc, voter, method, head, req, res)
+			if !meshcall.Answered(err) {
 				t.Fatalf("%s: %v", procedure, err)
 			}
 			return api.DetailOf(err).GetCode()

@@ -11,30 +11,30 @@ import (
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/audit/tree"
 	"github.com/edgereel/edgereel/consensus"
-	"github.com/edgereel/edgereel/internal/cluster/keyfiles"
-	"github.com/edgereel/edgereel/internal/cluster/reach"
-	"github.com/edgereel/edgereel/internal/proofs/tree"
-	"github.com/edgereel/edgereel/node/internal/backup/fence"
-	"github.com/edgereel/edgereel/node/internal/casino/pots"
-	"github.com/edgereel/edgereel/node/internal/cluster/healthpoll"
-	"github.com/edgereel/edgereel/node/internal/cluster/members"
-	"github.com/edgereel/edgereel/node/internal/cluster/rebalance"
-	"github.com/edgereel/edgereel/node/internal/cluster/regionmap"
-	"github.com/edgereel/edgereel/node/internal/cluster/settingsync"
-	"github.com/edgereel/edgereel/node/internal/games/catalog"
-	"github.com/edgereel/edgereel/node/internal/games/checks"
-	"github.com/edgereel/edgereel/node/internal/mesh/access"
-	"github.com/edgereel/edgereel/node/internal/mesh/copies"
-	"github.com/edgereel/edgereel/node/internal/mesh/peers"
-	"github.com/edgereel/edgereel/node/internal/mesh/relay"
-	"github.com/edgereel/edgereel/node/internal/recovery/history"
-	"github.com/edgereel/edgereel/node/internal/recovery/repair"
-	"github.com/edgereel/edgereel/node/internal/recovery/retention"
-	"github.com/edgereel/edgereel/node/internal/security/digests"
-	"github.com/edgereel/edgereel/node/internal/security/trust"
+	"github.com/edgereel/edgereel/node/backup/fence"
+	"github.com/edgereel/edgereel/node/cluster/healthpoll"
+	"github.com/edgereel/edgereel/node/cluster/members"
+	"github.com/edgereel/edgereel/node/cluster/rebalance"
+	"github.com/edgereel/edgereel/node/cluster/regionmap"
+	"github.com/edgereel/edgereel/node/cluster/settingsync"
+	"github.com/edgereel/edgereel/node/history"
+	"github.com/edgereel/edgereel/node/history/retention"
+	"github.com/edgereel/edgereel/node/jackpots"
+	"github.com/edgereel/edgereel/node/mesh/links"
+	"github.com/edgereel/edgereel/node/mesh/relay"
+	"github.com/edgereel/edgereel/node/peers"
+	"github.com/edgereel/edgereel/node/peers/reach"
+	"github.com/edgereel/edgereel/node/recovery/repair"
 	"github.com/edgereel/edgereel/node/registry"
+	"github.com/edgereel/edgereel/node/releases/catalog"
+	"github.com/edgereel/edgereel/node/releases/checks"
 	"github.com/edgereel/edgereel/node/router"
+	"github.com/edgereel/edgereel/node/shards/keyfiles"
+	"github.com/edgereel/edgereel/node/trust"
+	"github.com/edgereel/edgereel/node/trust/access"
+	"github.com/edgereel/edgereel/node/trust/digests"
 	"github.com/edgereel/edgereel/transport"
 )
 
@@ -59,7 +59,7 @@ var meshMethods = map[string]func(*Node, meshCall) ([]byte, error){
 	relay.MethodMessage:    func(n *Node, c meshCall) ([]byte, error) { return n.relay.ServeMessage(c.body) },
 	peers.MethodClock:      func(n *Node, _ meshCall) ([]byte, error) { return n.peers.ServeClock() },
 	healthpoll.Method:      func(n *Node, _ meshCall) ([]byte, error) { return n.health.Serve() },
-	copies.Method:          func(n *Node, c meshCall) ([]byte, error) { return copies.Serve(n.mesh, c.body), nil },
+	links.Method:           func(n *Node, c meshCall) ([]byte, error) { return links.Serve(n.mesh, c.body), nil },
 	reach.Method:           func(n *Node, c meshCall) ([]byte, error) { return n.callBack(c.ctx, c.peer) },
 	trust.Method:           func(n *Node, c meshCall) ([]byte, error) { return n.trust.Serve(c.ctx, c.peer, c.body) },
 	members.MethodOperate:  func(n *Node, c meshCall) ([]byte, error) { return n.cluster.ServeOperate(c.ctx, c.body) },
@@ -69,8 +69,8 @@ var meshMethods = map[string]func(*Node, meshCall) ([]byte, error){
 	registry.MethodCommand: func(n *Node, c meshCall) ([]byte, error) { return n.registry.ServeCommand(c.ctx, c.body) },
 	registry.MethodState:   func(n *Node, c meshCall) ([]byte, error) { return n.registry.ServeState(c.ctx, c.body) },
 	catalog.MethodTallies:  func(n *Node, c meshCall) ([]byte, error) { return n.tallies.Serve(c.body) },
-	pots.MethodReports:     func(n *Node, c meshCall) ([]byte, error) { return n.pots.ServeEncodedReports(c.body) },
-	pots.MethodPots: func(n *Node, c meshCall) ([]byte, error) {
+	jackpots.MethodReports: func(n *Node, c meshCall) ([]byte, error) { return n.pots.ServeEncodedReports(c.body) },
+	jackpots.MethodPots: func(n *Node, c meshCall) ([]byte, error) {
 		return n.pots.ServeCounted(c.ctx, c.body, n.policy.Trusts(c.peer))
 	},
 	checks.Method:       func(n *Node, c meshCall) ([]byte, error) { return n.checks.Load().Serve(c.body) },

@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"slices"
 
-	"github.com/edgereel/edgereel/node/internal/cluster/members"
+	"github.com/edgereel/edgereel/node/cluster/members"
 )
 
 // MeshMethods lists the mesh methods that have a handler.

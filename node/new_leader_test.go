@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/cluster/placement"
-	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/node"
+	"github.com/edgereel/edgereel/node/shards/placement"
+	"github.com/edgereel/edgereel/testkit/poll"
 	"github.com/edgereel/edgereel/wallet"
 )
 

@@ -19,46 +19,46 @@ import (
 	"github.com/edgereel/edgereel/consensus/plain"
 	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/games"
-	"github.com/edgereel/edgereel/internal/backup"
-	"github.com/edgereel/edgereel/internal/backup/archive"
-	"github.com/edgereel/edgereel/internal/backup/predecessor"
-	"github.com/edgereel/edgereel/internal/casino/previewdraws"
-	"github.com/edgereel/edgereel/internal/cluster/keystore"
-	"github.com/edgereel/edgereel/internal/cluster/placement"
-	"github.com/edgereel/edgereel/internal/cluster/replica"
+	"github.com/edgereel/edgereel/node/backup"
+	"github.com/edgereel/edgereel/node/backup/fence"
+	"github.com/edgereel/edgereel/node/backup/predecessor"
+	"github.com/edgereel/edgereel/node/backup/shipper"
+	"github.com/edgereel/edgereel/node/cluster/healthpoll"
+	"github.com/edgereel/edgereel/node/cluster/members"
+	"github.com/edgereel/edgereel/node/cluster/monitor"
+	"github.com/edgereel/edgereel/node/cluster/rebalance"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/gateway"
-	"github.com/edgereel/edgereel/node/internal/backup/fence"
-	"github.com/edgereel/edgereel/node/internal/backup/shipper"
-	"github.com/edgereel/edgereel/node/internal/casino/pots"
-	"github.com/edgereel/edgereel/node/internal/casino/wallets"
-	"github.com/edgereel/edgereel/node/internal/cluster/clustertime"
-	"github.com/edgereel/edgereel/node/internal/cluster/healthpoll"
-	"github.com/edgereel/edgereel/node/internal/cluster/members"
-	"github.com/edgereel/edgereel/node/internal/cluster/monitor"
-	"github.com/edgereel/edgereel/node/internal/cluster/rebalance"
-	"github.com/edgereel/edgereel/node/internal/games/alarms"
-	"github.com/edgereel/edgereel/node/internal/games/catalog"
-	"github.com/edgereel/edgereel/node/internal/games/checks"
-	"github.com/edgereel/edgereel/node/internal/games/draws"
-	"github.com/edgereel/edgereel/node/internal/games/review"
-	"github.com/edgereel/edgereel/node/internal/mesh/access"
-	"github.com/edgereel/edgereel/node/internal/mesh/links"
-	"github.com/edgereel/edgereel/node/internal/mesh/peers"
-	"github.com/edgereel/edgereel/node/internal/mesh/relay"
-	"github.com/edgereel/edgereel/node/internal/recovery/history"
-	"github.com/edgereel/edgereel/node/internal/recovery/rebuild"
-	"github.com/edgereel/edgereel/node/internal/recovery/repair"
-	"github.com/edgereel/edgereel/node/internal/recovery/retention"
-	"github.com/edgereel/edgereel/node/internal/security/digests"
-	"github.com/edgereel/edgereel/node/internal/security/identity"
-	"github.com/edgereel/edgereel/node/internal/security/trust"
+	"github.com/edgereel/edgereel/node/history"
+	"github.com/edgereel/edgereel/node/history/archive"
+	"github.com/edgereel/edgereel/node/history/retention"
+	"github.com/edgereel/edgereel/node/jackpots"
 	"github.com/edgereel/edgereel/node/leader"
-	"github.com/edgereel/edgereel/node/membership"
+	"github.com/edgereel/edgereel/node/mesh/clustertime"
+	"github.com/edgereel/edgereel/node/mesh/links"
+	"github.com/edgereel/edgereel/node/mesh/membership"
+	"github.com/edgereel/edgereel/node/mesh/relay"
+	"github.com/edgereel/edgereel/node/peers"
+	"github.com/edgereel/edgereel/node/recovery/rebuild"
+	"github.com/edgereel/edgereel/node/recovery/repair"
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/node/releases"
+	"github.com/edgereel/edgereel/node/releases/alarms"
+	"github.com/edgereel/edgereel/node/releases/catalog"
+	"github.com/edgereel/edgereel/node/releases/checks"
+	"github.com/edgereel/edgereel/node/releases/draws"
+	"github.com/edgereel/edgereel/node/releases/review"
+	"github.com/edgereel/edgereel/node/rounds/previewdraws"
 	"github.com/edgereel/edgereel/node/router"
+	"github.com/edgereel/edgereel/node/seamless"
+	"github.com/edgereel/edgereel/node/shards/placement"
+	"github.com/edgereel/edgereel/node/shards/replica"
 	"github.com/edgereel/edgereel/node/telemetry"
+	"github.com/edgereel/edgereel/node/trust"
+	"github.com/edgereel/edgereel/node/trust/access"
+	"github.com/edgereel/edgereel/node/trust/digests"
+	"github.com/edgereel/edgereel/node/trust/identity"
+	"github.com/edgereel/edgereel/node/trust/keystore"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/storage/blobs"
 	"github.com/edgereel/edgereel/transport"
@@ -111,7 +111,7 @@ type Node struct {
 	digestLog       *digests.AuditLog
 	alarms          *alarms.Service
 	secrecy         *review.Secrecy
-	pots            *pots.Service
+	pots            *jackpots.Service
 	rebalance       *rebalance.Service
 	monitor         *monitor.Monitor
 	health          *healthpoll.Service
@@ -147,7 +147,7 @@ type Node struct {
 	trust           *trust.Service
 	backup          shipper.Service
 	fence           *fence.Fence
-	casinos         *wallets.Set
+	casinos         *seamless.Set
 	router          *router.Router
 	replicas        *replica.Set
 	placement       *placement.View

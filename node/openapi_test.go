@@ -12,13 +12,13 @@ import (
 	"testing"
 
 	"github.com/edgereel/edgereel/api"
+	"github.com/edgereel/edgereel/api/openapi"
+	"github.com/edgereel/edgereel/api/signing"
 	"github.com/edgereel/edgereel/api/token"
-	"github.com/edgereel/edgereel/internal/casino/signing"
-	"github.com/edgereel/edgereel/internal/testkit/openapitest"
-	"github.com/edgereel/edgereel/internal/web/openapi"
+	"github.com/edgereel/edgereel/testkit/openapitest"
 )
 
-const openAPIFile = "../internal/web/openapi/openapi.json"
+const openAPIFile = "../api/openapi/openapi.json"
 
 // testOpenAPI calls every procedure with a request that it builds from the document.
 func (c *cluster) testOpenAPI(t *testing.T) {

@@ -12,14 +12,14 @@ import (
 
 	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/games"
-	"github.com/edgereel/edgereel/internal/casino/previewdraws"
-	"github.com/edgereel/edgereel/internal/cluster/sockets"
-	"github.com/edgereel/edgereel/internal/util/stamp"
+	"github.com/edgereel/edgereel/internal/stamp"
 	"github.com/edgereel/edgereel/node/config"
-	"github.com/edgereel/edgereel/node/push"
+	"github.com/edgereel/edgereel/node/releases/push"
+	"github.com/edgereel/edgereel/node/rounds/previewdraws"
 	"github.com/edgereel/edgereel/node/telemetry"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/transport"
+	"github.com/edgereel/edgereel/transport/sockets"
 )
 
 // Version is the version of this source. A build with fault injection adds a suffix to it.

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/edgereel/edgereel/node/internal/games/catalog"
-	"github.com/edgereel/edgereel/node/internal/mesh/peers"
+	"github.com/edgereel/edgereel/node/peers"
 	"github.com/edgereel/edgereel/node/registry"
+	"github.com/edgereel/edgereel/node/releases/catalog"
 	"github.com/edgereel/edgereel/transport"
 )
 

@@ -4,7 +4,7 @@ import (
 	"cmp"
 
 	"github.com/edgereel/edgereel/node/config"
-	"github.com/edgereel/edgereel/node/internal/security/traffic"
+	"github.com/edgereel/edgereel/node/gateway/traffic"
 )
 
 // Reconfigure applies the settings that can change without a restart: the log level,

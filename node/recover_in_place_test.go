@@ -13,14 +13,14 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
-	"github.com/edgereel/edgereel/internal/cluster/keystore"
-	"github.com/edgereel/edgereel/internal/testkit/loopback"
-	"github.com/edgereel/edgereel/internal/testkit/poll"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
-	"github.com/edgereel/edgereel/node/internal/recovery/rebuild"
+	"github.com/edgereel/edgereel/node/recovery/rebuild"
+	"github.com/edgereel/edgereel/node/trust/keystore"
 	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/testkit/loopback"
+	"github.com/edgereel/edgereel/testkit/poll"
+	"github.com/edgereel/edgereel/testkit/tier"
 )
 
 // withCopiedData returns cfg with a copy of its data directory.

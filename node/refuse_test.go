@@ -16,10 +16,10 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
-	"github.com/edgereel/edgereel/internal/testkit/loopback"
-	"github.com/edgereel/edgereel/internal/testkit/openapitest"
 	"github.com/edgereel/edgereel/node/gateway"
 	"github.com/edgereel/edgereel/node/seeds"
+	"github.com/edgereel/edgereel/testkit/loopback"
+	"github.com/edgereel/edgereel/testkit/openapitest"
 )
 
 // reply is an answer as curl shows it.

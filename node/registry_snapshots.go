@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/util/wait"
+	"github.com/edgereel/edgereel/internal/wait"
 )
 
 // registrySnapshotPause is the shortest time between two snapshots of a changing registry.

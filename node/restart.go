@@ -4,7 +4,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/util/wait"
+	"github.com/edgereel/edgereel/internal/wait"
 )
 
 // restartPoll is how often a pending restart checks whether the other voters have a quorum.

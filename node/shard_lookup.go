@@ -4,10 +4,10 @@ import (
 	"context"
 	"slices"
 
-	"github.com/edgereel/edgereel/internal/cluster/replica"
 	"github.com/edgereel/edgereel/node/audit"
 	"github.com/edgereel/edgereel/node/gateway"
-	"github.com/edgereel/edgereel/node/membership"
+	"github.com/edgereel/edgereel/node/mesh/membership"
+	"github.com/edgereel/edgereel/node/shards/replica"
 	"github.com/edgereel/edgereel/wallet"
 )
 

@@ -17,13 +17,13 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
-	"github.com/edgereel/edgereel/internal/backup"
-	"github.com/edgereel/edgereel/internal/backup/target"
-	"github.com/edgereel/edgereel/internal/testkit/loopback"
-	"github.com/edgereel/edgereel/internal/testkit/poll"
-	"github.com/edgereel/edgereel/internal/testkit/s3test"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/node/backup"
 	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/storage/objectstore/target"
+	"github.com/edgereel/edgereel/testkit/loopback"
+	"github.com/edgereel/edgereel/testkit/poll"
+	"github.com/edgereel/edgereel/testkit/servers"
+	"github.com/edgereel/edgereel/testkit/tier"
 )
 
 func TestShipping_Directory(t *testing.T) {
@@ -35,7 +35,7 @@ func TestShipping_Directory(t *testing.T) {
 
 func TestLong_ShippingToS3(t *testing.T) {
 	tier.Long(t)
-	testShipping(t, s3test.Start(t))
+	testShipping(t, servers.Start(t))
 }
 
 // testShipping turns the backup on for a cluster that already has archived history.

@@ -8,9 +8,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/cluster/replica"
-	"github.com/edgereel/edgereel/node/internal/cluster/monitor"
-	"github.com/edgereel/edgereel/node/internal/mesh/peers"
+	"github.com/edgereel/edgereel/node/cluster/monitor"
+	"github.com/edgereel/edgereel/node/peers"
+	"github.com/edgereel/edgereel/node/shards/replica"
 	"github.com/edgereel/edgereel/node/telemetry"
 )
 

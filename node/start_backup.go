@@ -7,14 +7,14 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/edgereel/edgereel/internal/backup"
-	"github.com/edgereel/edgereel/internal/backup/target"
-	"github.com/edgereel/edgereel/internal/cluster/keyfiles"
-	"github.com/edgereel/edgereel/internal/cluster/placement"
-	"github.com/edgereel/edgereel/internal/cluster/replica"
-	"github.com/edgereel/edgereel/internal/util/objectstore"
+	"github.com/edgereel/edgereel/node/backup"
+	"github.com/edgereel/edgereel/node/backup/shipper"
 	"github.com/edgereel/edgereel/node/config"
-	"github.com/edgereel/edgereel/node/internal/backup/shipper"
+	"github.com/edgereel/edgereel/node/shards/keyfiles"
+	"github.com/edgereel/edgereel/node/shards/placement"
+	"github.com/edgereel/edgereel/node/shards/replica"
+	"github.com/edgereel/edgereel/storage/objectstore"
+	"github.com/edgereel/edgereel/storage/objectstore/target"
 )
 
 // startBackup starts the continuous backup on a voter that has a target. The target

@@ -4,11 +4,11 @@ import (
 	"context"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/cluster/replica"
-	"github.com/edgereel/edgereel/node/internal/casino/brands"
-	"github.com/edgereel/edgereel/node/internal/cluster/settingsync"
-	"github.com/edgereel/edgereel/node/internal/games/catalog"
-	"github.com/edgereel/edgereel/node/internal/games/review"
+	"github.com/edgereel/edgereel/node/brands"
+	"github.com/edgereel/edgereel/node/cluster/settingsync"
+	"github.com/edgereel/edgereel/node/releases/catalog"
+	"github.com/edgereel/edgereel/node/releases/review"
+	"github.com/edgereel/edgereel/node/shards/replica"
 	"github.com/edgereel/edgereel/wallet"
 )
 

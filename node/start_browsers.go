@@ -6,13 +6,13 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/edgereel/edgereel/internal/web/openapi"
-	"github.com/edgereel/edgereel/internal/web/pages"
+	"github.com/edgereel/edgereel/api/openapi"
+	"github.com/edgereel/edgereel/node/cluster/regionmap"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/gateway"
-	"github.com/edgereel/edgereel/node/internal/cluster/regionmap"
-	"github.com/edgereel/edgereel/node/internal/games/gamesite"
+	"github.com/edgereel/edgereel/node/releases/gamesite"
 	"github.com/edgereel/edgereel/transport"
+	"github.com/edgereel/edgereel/web/pages"
 )
 
 // startBrowsers serves the pages, the API and play streams on browser.address, if it

@@ -1,11 +1,11 @@
 package node
 
 import (
-	"github.com/edgereel/edgereel/internal/cluster/capacity"
+	"github.com/edgereel/edgereel/node/brands"
+	"github.com/edgereel/edgereel/node/cluster/monitor"
 	"github.com/edgereel/edgereel/node/config"
-	"github.com/edgereel/edgereel/node/internal/casino/brands"
-	"github.com/edgereel/edgereel/node/internal/cluster/monitor"
-	"github.com/edgereel/edgereel/node/internal/recovery/retention"
+	"github.com/edgereel/edgereel/node/history/retention"
+	"github.com/edgereel/edgereel/node/telemetry/capacity"
 )
 
 // startCapacity starts measuring the limits that fill up over time.

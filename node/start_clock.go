@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
-	"github.com/edgereel/edgereel/internal/backup"
-	"github.com/edgereel/edgereel/node/internal/cluster/clustertime"
+	"github.com/edgereel/edgereel/node/backup"
+	"github.com/edgereel/edgereel/node/mesh/clustertime"
 )
 
 func (n *Node) startClock() error {

@@ -3,9 +3,9 @@ package node
 import (
 	"context"
 
-	"github.com/edgereel/edgereel/internal/backup"
-	"github.com/edgereel/edgereel/node/internal/cluster/clustertime"
-	"github.com/edgereel/edgereel/node/internal/security/digests"
+	"github.com/edgereel/edgereel/node/backup"
+	"github.com/edgereel/edgereel/node/mesh/clustertime"
+	"github.com/edgereel/edgereel/node/trust/digests"
 )
 
 // newDigests must precede the first mesh call and status call.

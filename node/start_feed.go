@@ -4,9 +4,9 @@ import (
 	"context"
 	"sync"
 
-	"github.com/edgereel/edgereel/internal/cluster/replica"
+	"github.com/edgereel/edgereel/node/feed"
 	"github.com/edgereel/edgereel/node/gateway"
-	"github.com/edgereel/edgereel/node/internal/analytics/feed"
+	"github.com/edgereel/edgereel/node/shards/replica"
 )
 
 func (n *Node) newFeed() *feed.Service {

@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"fmt"
 
-	"github.com/edgereel/edgereel/internal/backup"
+	"github.com/edgereel/edgereel/node/backup"
+	"github.com/edgereel/edgereel/node/backup/fence"
 	"github.com/edgereel/edgereel/node/config"
-	"github.com/edgereel/edgereel/node/internal/backup/fence"
-	"github.com/edgereel/edgereel/node/internal/mesh/access"
+	"github.com/edgereel/edgereel/node/trust/access"
 	"github.com/edgereel/edgereel/wallet"
 )
 

@@ -6,12 +6,12 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/edgereel/edgereel/internal/analytics/reportscope"
-	"github.com/edgereel/edgereel/internal/backup/target"
-	"github.com/edgereel/edgereel/internal/util/secretfile"
+	"github.com/edgereel/edgereel/api/reportscope"
+	"github.com/edgereel/edgereel/internal/secretfile"
 	"github.com/edgereel/edgereel/node/config"
-	"github.com/edgereel/edgereel/node/internal/security/identity"
 	"github.com/edgereel/edgereel/node/seeds"
+	"github.com/edgereel/edgereel/node/trust/identity"
+	"github.com/edgereel/edgereel/storage/objectstore/target"
 )
 
 // watchFiles checks the files outside the data directory until the node is closed.

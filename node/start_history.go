@@ -4,9 +4,9 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/edgereel/edgereel/internal/cluster/replica"
-	"github.com/edgereel/edgereel/node/internal/recovery/history"
-	"github.com/edgereel/edgereel/node/membership"
+	"github.com/edgereel/edgereel/node/history"
+	"github.com/edgereel/edgereel/node/mesh/membership"
+	"github.com/edgereel/edgereel/node/shards/replica"
 	"github.com/edgereel/edgereel/storage"
 )
 

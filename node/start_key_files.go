@@ -6,9 +6,9 @@ import (
 	"encoding/binary"
 	"fmt"
 
-	"github.com/edgereel/edgereel/internal/cluster/keyfiles"
-	"github.com/edgereel/edgereel/internal/cluster/replica"
-	"github.com/edgereel/edgereel/node/membership"
+	"github.com/edgereel/edgereel/node/mesh/membership"
+	"github.com/edgereel/edgereel/node/shards/keyfiles"
+	"github.com/edgereel/edgereel/node/shards/replica"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/storage/blobs"
 	"github.com/edgereel/edgereel/wallet"

@@ -9,14 +9,14 @@ import (
 	"sync"
 	"time"
 
+	"github.com/edgereel/edgereel/audit/tree"
 	"github.com/edgereel/edgereel/consensus"
-	"github.com/edgereel/edgereel/internal/cluster/keystore"
-	"github.com/edgereel/edgereel/internal/cluster/replica"
-	"github.com/edgereel/edgereel/internal/proofs/tree"
-	"github.com/edgereel/edgereel/internal/util/stall"
-	"github.com/edgereel/edgereel/internal/util/wait"
-	"github.com/edgereel/edgereel/node/internal/recovery/datadir"
-	"github.com/edgereel/edgereel/node/internal/recovery/retention"
+	"github.com/edgereel/edgereel/internal/stall"
+	"github.com/edgereel/edgereel/internal/wait"
+	"github.com/edgereel/edgereel/node/history/retention"
+	"github.com/edgereel/edgereel/node/shards/datadir"
+	"github.com/edgereel/edgereel/node/shards/replica"
+	"github.com/edgereel/edgereel/node/trust/keystore"
 	"github.com/edgereel/edgereel/storage"
 )
 

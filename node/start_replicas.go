@@ -7,12 +7,12 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/consensus"
-	"github.com/edgereel/edgereel/internal/cluster/placement"
-	"github.com/edgereel/edgereel/internal/cluster/replica"
-	"github.com/edgereel/edgereel/node/internal/cluster/rebalance"
-	"github.com/edgereel/edgereel/node/internal/games/demo"
-	"github.com/edgereel/edgereel/node/internal/recovery/datadir"
-	"github.com/edgereel/edgereel/node/internal/recovery/repair"
+	"github.com/edgereel/edgereel/node/cluster/rebalance"
+	"github.com/edgereel/edgereel/node/recovery/repair"
+	"github.com/edgereel/edgereel/node/releases/demo"
+	"github.com/edgereel/edgereel/node/shards/datadir"
+	"github.com/edgereel/edgereel/node/shards/placement"
+	"github.com/edgereel/edgereel/node/shards/replica"
 	"github.com/edgereel/edgereel/storage"
 )
 

@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 
-	"github.com/edgereel/edgereel/node/internal/recovery/history"
-	"github.com/edgereel/edgereel/node/internal/recovery/retention"
+	"github.com/edgereel/edgereel/node/history"
+	"github.com/edgereel/edgereel/node/history/retention"
 	"github.com/edgereel/edgereel/storage"
 )
 

@@ -1,14 +1,14 @@
 package node
 
 import (
-	"github.com/edgereel/edgereel/node/internal/casino/wallets"
 	"github.com/edgereel/edgereel/node/leader"
+	"github.com/edgereel/edgereel/node/seamless"
 	"github.com/edgereel/edgereel/wallet"
 )
 
 // startSeamless connects to the wallets of seamless operators.
 func (n *Node) startSeamless() error {
-	n.casinos = &wallets.Set{Transport: n.opts.CasinoTransport, Metrics: n.tel.Metrics, Tracer: n.tel.Tracer, Now: n.now, Log: n.log}
+	n.casinos = &seamless.Set{Transport: n.opts.CasinoTransport, Metrics: n.tel.Metrics, Tracer: n.tel.Tracer, Now: n.now, Log: n.log}
 	n.casinos.Configure(n.cfg.SeamlessWallets)
 	n.onClose("seamless wallets", n.casinos.Close)
 	return nil

@@ -6,8 +6,8 @@ import (
 
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/gateway"
-	"github.com/edgereel/edgereel/node/internal/recovery/datadir"
-	"github.com/edgereel/edgereel/node/internal/security/staff"
+	"github.com/edgereel/edgereel/node/shards/datadir"
+	"github.com/edgereel/edgereel/node/trust/staff"
 )
 
 func (n *Node) approvals() staff.Policy {

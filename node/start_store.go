@@ -6,12 +6,12 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/cluster/placement"
-	"github.com/edgereel/edgereel/internal/cluster/replica"
 	"github.com/edgereel/edgereel/node/config"
-	"github.com/edgereel/edgereel/node/internal/recovery/datadir"
-	"github.com/edgereel/edgereel/node/internal/recovery/rebuild"
-	"github.com/edgereel/edgereel/node/internal/recovery/repair"
+	"github.com/edgereel/edgereel/node/recovery/rebuild"
+	"github.com/edgereel/edgereel/node/recovery/repair"
+	"github.com/edgereel/edgereel/node/shards/datadir"
+	"github.com/edgereel/edgereel/node/shards/placement"
+	"github.com/edgereel/edgereel/node/shards/replica"
 	"github.com/edgereel/edgereel/node/telemetry"
 	"github.com/edgereel/edgereel/storage"
 )

@@ -3,11 +3,11 @@ package node
 import (
 	"errors"
 
-	"github.com/edgereel/edgereel/internal/cluster/keystore"
+	"github.com/edgereel/edgereel/node/cluster/members"
 	"github.com/edgereel/edgereel/node/config"
-	"github.com/edgereel/edgereel/node/internal/cluster/members"
-	"github.com/edgereel/edgereel/node/internal/security/identity"
-	"github.com/edgereel/edgereel/node/internal/security/trust"
+	"github.com/edgereel/edgereel/node/trust"
+	"github.com/edgereel/edgereel/node/trust/identity"
+	"github.com/edgereel/edgereel/node/trust/keystore"
 )
 
 func (n *Node) startSecrets() (err error) {

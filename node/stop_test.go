@@ -12,7 +12,7 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
-	"github.com/edgereel/edgereel/internal/testkit/poll"
+	"github.com/edgereel/edgereel/testkit/poll"
 )
 
 // status asks a node what it knows of the cluster.

@@ -14,8 +14,8 @@ import (
 	"go.opentelemetry.io/otel/sdk/trace/tracetest"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/internal/testkit/loopback"
-	"github.com/edgereel/edgereel/internal/testkit/poll"
+	"github.com/edgereel/edgereel/testkit/loopback"
+	"github.com/edgereel/edgereel/testkit/poll"
 )
 
 // admin asks a node's admin address.

@@ -21,11 +21,11 @@ import (
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/internal/cluster/sockets"
-	"github.com/edgereel/edgereel/internal/testkit/loopback"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/gateway"
+	"github.com/edgereel/edgereel/testkit/loopback"
 	"github.com/edgereel/edgereel/transport"
+	"github.com/edgereel/edgereel/transport/sockets"
 )
 
 // request is an HTTP request before something is made wrong with it. The values of fields

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/edgereel/edgereel/gamelogic/gate"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/testkit/tier"
 )
 
 // The examples pass the gate of every release, with one PAR sheet for all.

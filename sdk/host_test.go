@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/edgereel/edgereel/gamelogic"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/testkit/tier"
 )
 
 func load(t testing.TB, wasm []byte) *gamelogic.Module {

@@ -10,9 +10,9 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/edgereel/edgereel/internal/util/objectstore"
-	"github.com/edgereel/edgereel/internal/util/stall"
+	"github.com/edgereel/edgereel/internal/stall"
 	"github.com/edgereel/edgereel/storage/internal/disk"
+	"github.com/edgereel/edgereel/storage/objectstore"
 )
 
 // dirArchive is the [PackArchive] for JournalConfig.Archive: plain files in a directory.

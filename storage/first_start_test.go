@@ -8,9 +8,9 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/storage/internal/disk"
 	"github.com/edgereel/edgereel/storage/memfs"
+	"github.com/edgereel/edgereel/testkit/tier"
 )
 
 // pausedFolder stops the first look into a log's folder, which is the first thing that

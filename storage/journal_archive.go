@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/util/stall"
+	"github.com/edgereel/edgereel/internal/stall"
 )
 
 // transferTimeout is how long a call to the archive or to a peer may stall.

@@ -9,8 +9,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/util/stall"
-	"github.com/edgereel/edgereel/internal/util/wait"
+	"github.com/edgereel/edgereel/internal/stall"
+	"github.com/edgereel/edgereel/internal/wait"
 )
 
 const (

@@ -11,7 +11,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/util/stall"
+	"github.com/edgereel/edgereel/internal/stall"
 )
 
 // packTimeout is how long the upload of a pack may stall, which includes syncing it.

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"sync"
 
-	"github.com/edgereel/edgereel/internal/util/wait"
+	"github.com/edgereel/edgereel/internal/wait"
 )
 
 // scrubber verifies sealed segments, and remembers which to verify next.

@@ -4,7 +4,7 @@ import (
 	"os"
 	"testing"
 
-	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/testkit/tier"
 )
 
 func TestMain(m *testing.M) { os.Exit(tier.InMemory(m).Run()) }

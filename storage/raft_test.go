@@ -4,7 +4,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"github.com/edgereel/edgereel/internal/testkit/raftlog"
+	"github.com/edgereel/edgereel/testkit/raftlog"
 )
 
 // TestRaft_CrashAndRestart runs the library on a Group: apply, snapshot with

@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 	"syscall"
 
-	"github.com/edgereel/edgereel/internal/util/durable"
-	"github.com/edgereel/edgereel/internal/util/filelock"
+	"github.com/edgereel/edgereel/internal/durable"
+	"github.com/edgereel/edgereel/internal/filelock"
 )
 
 // anewName is the lock file of OpenAnew. Its content records the progress. anewBegun

@@ -15,8 +15,8 @@ import (
 
 	"go.etcd.io/bbolt"
 
-	"github.com/edgereel/edgereel/internal/util/durable"
-	"github.com/edgereel/edgereel/internal/util/filelock"
+	"github.com/edgereel/edgereel/internal/durable"
+	"github.com/edgereel/edgereel/internal/filelock"
 	"github.com/edgereel/edgereel/storage/internal/disk"
 	"github.com/edgereel/edgereel/storage/seglog"
 )

@@ -7,7 +7,7 @@ PUBLIC=(client api/edgereel/v1 sdk/go)
 # The deliberate breaks since the latest release, as this script prints them. Each needs an upgrade step.
 ACCEPTED=()
 
-commit=$(sed -n 's/.* = Release{.*Commit: "\([0-9a-f]*\)".*/\1/p' internal/testkit/released/release.go | tail -n 1)
+commit=$(sed -n 's/.* = Release{.*Commit: "\([0-9a-f]*\)".*/\1/p' testkit/released/release.go | tail -n 1)
 if ! git cat-file -e "$commit^{commit}"; then
 	echo "nothing was compared, because this clone lacks commit $commit; run git fetch --unshallow" >&2
 	exit 1

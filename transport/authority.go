@@ -18,8 +18,8 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/util/durable"
-	"github.com/edgereel/edgereel/internal/util/secretfile"
+	"github.com/edgereel/edgereel/internal/durable"
+	"github.com/edgereel/edgereel/internal/secretfile"
 )
 
 // File names in a certificate directory.

@@ -10,8 +10,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/util/stall"
-	"github.com/edgereel/edgereel/internal/util/wait"
+	"github.com/edgereel/edgereel/internal/stall"
+	"github.com/edgereel/edgereel/internal/wait"
 )
 
 // Bulk transfers blobs between nodes in ranges that are striped over several

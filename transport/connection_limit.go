@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/util/connlimit"
+	"github.com/edgereel/edgereel/transport/connlimit"
 )
 
 // ConnectionLimit decides whether a server accepts another connection.

@@ -13,7 +13,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/util/secretfile"
+	"github.com/edgereel/edgereel/internal/secretfile"
 )
 
 // Credentials holds the certificate and key of a process, and the CAs that it trusts.

@@ -20,7 +20,7 @@ import (
 	"github.com/quic-go/quic-go"
 	"golang.org/x/time/rate"
 
-	"github.com/edgereel/edgereel/transport/opened"
+	"github.com/edgereel/edgereel/transport/internal/opened"
 )
 
 // ErrClosed is returned by methods that are called after Close.

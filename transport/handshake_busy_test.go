@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/testkit/tier"
 )
 
 // Goroutines that compute, such as those that compress or hash, must not keep a small crowd out.

@@ -14,8 +14,8 @@ import (
 	"github.com/quic-go/quic-go"
 	"github.com/quic-go/quic-go/http3"
 
-	"github.com/edgereel/edgereel/internal/util/connlimit"
-	"github.com/edgereel/edgereel/transport/opened"
+	"github.com/edgereel/edgereel/transport/connlimit"
+	"github.com/edgereel/edgereel/transport/internal/opened"
 )
 
 // PublicConfig configures the server for players and operators.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/quic-go/quic-go"
 
-	"github.com/edgereel/edgereel/internal/util/connlimit"
+	"github.com/edgereel/edgereel/transport/connlimit"
 )
 
 // These are the mean times for which only a waiting call dials a full node. The pause after an

@@ -4,9 +4,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/chaos/continents"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/testkit/tier"
 	"github.com/edgereel/edgereel/transport/simnet"
+	"github.com/edgereel/edgereel/transport/simnet/continents"
 )
 
 func withRoute(path simnet.Path, rtt, jitter time.Duration) simnet.Path {

@@ -11,7 +11,7 @@ import (
 
 	"go.opentelemetry.io/otel/propagation"
 
-	"github.com/edgereel/edgereel/internal/util/stall"
+	"github.com/edgereel/edgereel/internal/stall"
 )
 
 // Handler handles one call from a verified peer. ctx carries the caller's trace and

@@ -13,7 +13,7 @@ import (
 	"github.com/hashicorp/memberlist"
 	"github.com/hashicorp/raft"
 
-	"github.com/edgereel/edgereel/internal/testkit/poll"
+	"github.com/edgereel/edgereel/testkit/poll"
 	"github.com/edgereel/edgereel/transport/raftnet"
 	"github.com/edgereel/edgereel/transport/simnet"
 )

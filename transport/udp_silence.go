@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/util/wait"
+	"github.com/edgereel/edgereel/internal/wait"
 )
 
 // errUDPSilent cancels a request whose connection has stopped receiving packets.

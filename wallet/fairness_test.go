@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/internal/proofs/fairness"
+	"github.com/edgereel/edgereel/audit/fairness"
 	"github.com/edgereel/edgereel/wallet"
 )
 

@@ -4,7 +4,7 @@ package wallet
 
 // Mutants are deliberate bugs, each guarded by one of these flags. In a normal build
 // the flags are constants, so the bugs are compiled out. A build with the mutants tag
-// can enable one to show that the chaos suite detects it. Package chaos/mutants
+// can enable one to show that the chaos suite detects it. Package chaos/sim/mutants
 // describes them.
 const (
 	mutantNoDedupe            = false

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/testkit/tier"
 	"github.com/edgereel/edgereel/wallet"
 )
 

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/testkit/tier"
 )
 
 // maxWalletBytes is what a wallet without an open session may take of the heap:

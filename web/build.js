@@ -3,7 +3,7 @@ import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { basename } from "node:path";
 import { build } from "esbuild";
 
-const dist = "../internal/web/pages/dist";
+const dist = "pages/dist";
 const { outputFiles } = await build({
   entryPoints: {
     play: "src/play/main.tsx",

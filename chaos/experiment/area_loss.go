@@ -14,15 +14,15 @@ import (
 	"filippo.io/age"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/audit/load"
 	"github.com/edgereel/edgereel/chaos/internal/undone"
-	"github.com/edgereel/edgereel/chaos/load"
 	"github.com/edgereel/edgereel/chaos/scenario"
 	"github.com/edgereel/edgereel/client"
-	"github.com/edgereel/edgereel/internal/backup/restore"
-	"github.com/edgereel/edgereel/internal/casino/sandbox"
-	"github.com/edgereel/edgereel/internal/cluster/provision"
-	"github.com/edgereel/edgereel/internal/util/wait"
+	"github.com/edgereel/edgereel/internal/wait"
+	"github.com/edgereel/edgereel/node/backup/restore"
 	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/node/seamless/sandbox"
+	"github.com/edgereel/edgereel/node/trust/provision"
 )
 
 const (

@@ -3,7 +3,7 @@ package experiment
 import (
 	"testing"
 
-	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/testkit/tier"
 )
 
 func TestLong_AreaScenarios(t *testing.T) {

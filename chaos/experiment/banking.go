@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/edgereel/edgereel/chaos/internal/banking"
-	"github.com/edgereel/edgereel/chaos/load"
+	"github.com/edgereel/edgereel/audit/load"
+	"github.com/edgereel/edgereel/chaos/experiment/banking"
 )
 
 // startBanking reads the players' wallets and makes small payments until ctx is canceled. These

@@ -10,12 +10,12 @@ import (
 	"time"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/chaos/experiment/processes"
 	"github.com/edgereel/edgereel/chaos/internal/undone"
-	"github.com/edgereel/edgereel/chaos/processes"
 	"github.com/edgereel/edgereel/chaos/scenario"
+	"github.com/edgereel/edgereel/chaos/testcasino"
 	"github.com/edgereel/edgereel/client"
-	"github.com/edgereel/edgereel/internal/casino/sandbox"
-	"github.com/edgereel/edgereel/internal/chaos/testcasino"
+	"github.com/edgereel/edgereel/node/seamless/sandbox"
 	"github.com/edgereel/edgereel/wallet"
 )
 

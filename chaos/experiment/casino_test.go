@@ -5,9 +5,9 @@ import (
 	"testing"
 
 	"github.com/edgereel/edgereel/chaos/scenario"
-	"github.com/edgereel/edgereel/internal/casino/pam"
-	"github.com/edgereel/edgereel/internal/casino/sandbox"
-	"github.com/edgereel/edgereel/internal/chaos/testcasino"
+	"github.com/edgereel/edgereel/chaos/testcasino"
+	"github.com/edgereel/edgereel/node/seamless/pam"
+	"github.com/edgereel/edgereel/node/seamless/sandbox"
 )
 
 func TestSeamless_Verdict(t *testing.T) {

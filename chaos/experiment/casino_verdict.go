@@ -9,8 +9,8 @@ import (
 
 	"github.com/edgereel/edgereel/chaos/internal/undone"
 	"github.com/edgereel/edgereel/chaos/scenario"
-	"github.com/edgereel/edgereel/internal/casino/sandbox"
-	"github.com/edgereel/edgereel/internal/chaos/testcasino"
+	"github.com/edgereel/edgereel/chaos/testcasino"
+	"github.com/edgereel/edgereel/node/seamless/sandbox"
 )
 
 // Seamless compares the books of the casino's wallet with the ledger.

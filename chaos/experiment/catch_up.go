@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/edgereel/edgereel/chaos/history"
-	"github.com/edgereel/edgereel/internal/util/wait"
+	"github.com/edgereel/edgereel/audit/history"
+	"github.com/edgereel/edgereel/internal/wait"
 )
 
 // awaitVoters waits for the voters to catch up, and records those that do not. The nodes that

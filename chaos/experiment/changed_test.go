@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/chaos/history"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/audit/history"
+	"github.com/edgereel/edgereel/testkit/tier"
 )
 
 // change is one thing done by hand to the files of a run that passed. The verdict

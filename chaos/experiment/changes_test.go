@@ -10,8 +10,8 @@ import (
 	"testing"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/chaos/history"
-	"github.com/edgereel/edgereel/chaos/verify"
+	"github.com/edgereel/edgereel/audit/history"
+	"github.com/edgereel/edgereel/audit/verify"
 )
 
 // The recorded runs: one of v0.1.0, and one of a build that writes down

@@ -4,10 +4,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/edgereel/edgereel/chaos/history"
-	"github.com/edgereel/edgereel/chaos/load"
+	"github.com/edgereel/edgereel/audit/history"
+	"github.com/edgereel/edgereel/audit/load"
+	"github.com/edgereel/edgereel/audit/verify"
 	"github.com/edgereel/edgereel/chaos/scenario"
-	"github.com/edgereel/edgereel/chaos/verify"
 )
 
 func TestOwnClients_Verdict(t *testing.T) {

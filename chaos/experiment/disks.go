@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/edgereel/edgereel/chaos/scenario"
-	"github.com/edgereel/edgereel/internal/util/wait"
+	"github.com/edgereel/edgereel/internal/wait"
 )
 
 // injectLoseDisk restarts the nodes with empty data directories.

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/edgereel/edgereel/chaos/check"
-	"github.com/edgereel/edgereel/chaos/history"
+	"github.com/edgereel/edgereel/audit/check"
+	"github.com/edgereel/edgereel/audit/history"
 )
 
 func (r *Result) invariant(id check.Invariant) Invariant {

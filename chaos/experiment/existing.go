@@ -12,15 +12,14 @@ import (
 	"time"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/api/faults"
 	"github.com/edgereel/edgereel/api/token"
-	"github.com/edgereel/edgereel/chaos/hooks"
-	"github.com/edgereel/edgereel/chaos/outside"
+	"github.com/edgereel/edgereel/chaos/experiment/outside"
+	"github.com/edgereel/edgereel/chaos/faults"
 	"github.com/edgereel/edgereel/chaos/scenario"
 	"github.com/edgereel/edgereel/client"
-	"github.com/edgereel/edgereel/internal/cluster/ports"
-	"github.com/edgereel/edgereel/internal/util/termtext"
-	"github.com/edgereel/edgereel/internal/util/wait"
+	"github.com/edgereel/edgereel/internal/termtext"
+	"github.com/edgereel/edgereel/internal/wait"
+	"github.com/edgereel/edgereel/node/peers/reach"
 )
 
 // existing implements the stage interface for a cluster that is already running.
@@ -38,7 +37,7 @@ type existing struct {
 	// homeOf has each shard's home region.
 	homeOf map[uint32]string
 	// advertised has the nodes' TCP ports, and watched those that the run checks.
-	advertised []ports.Port
+	advertised []reach.Port
 	watched    []*watchedPort
 	scope      scope
 	// ask makes the calls that are not recorded in the history.
@@ -109,8 +108,8 @@ func (in *existing) close() error {
 	return nil
 }
 
-func (in *existing) caller() hooks.Caller {
-	return hooks.Caller{Token: in.Token, HTTP: http.DefaultClient}
+func (in *existing) caller() faults.Caller {
+	return faults.Caller{Token: in.Token, HTTP: http.DefaultClient}
 }
 
 // injectedByNode reports whether f is injected through the node's fault API.

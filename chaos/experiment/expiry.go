@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/chaos/scenario"
-	"github.com/edgereel/edgereel/internal/util/timetext"
+	"github.com/edgereel/edgereel/internal/timetext"
 )
 
 // injectExpiry restarts the nodes with certificates that soon expire. Once a node's

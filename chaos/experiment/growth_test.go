@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/edgereel/edgereel/audit/verify"
 	"github.com/edgereel/edgereel/chaos/scenario"
-	"github.com/edgereel/edgereel/chaos/verify"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/testkit/tier"
 )
 
 // The scenario must pass, apart from its recovery time, which depends on the machine. Its

@@ -3,7 +3,7 @@ package experiment
 import (
 	"slices"
 
-	"github.com/edgereel/edgereel/chaos/history"
+	"github.com/edgereel/edgereel/audit/history"
 	"github.com/edgereel/edgereel/chaos/scenario"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/edgereel/edgereel/chaos/processes"
+	"github.com/edgereel/edgereel/chaos/experiment/processes"
 	"github.com/edgereel/edgereel/chaos/scenario"
 )
 

@@ -8,12 +8,12 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/edgereel/edgereel/api/faults"
+	"github.com/edgereel/edgereel/chaos/experiment/processes"
+	"github.com/edgereel/edgereel/chaos/faults"
 	"github.com/edgereel/edgereel/chaos/links"
-	"github.com/edgereel/edgereel/chaos/processes"
 	"github.com/edgereel/edgereel/chaos/scenario"
-	"github.com/edgereel/edgereel/internal/util/timetext"
-	"github.com/edgereel/edgereel/internal/util/wait"
+	"github.com/edgereel/edgereel/internal/timetext"
+	"github.com/edgereel/edgereel/internal/wait"
 )
 
 // ErrNotHere means that a fault cannot be injected into a cluster of real processes.

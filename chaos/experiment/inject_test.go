@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/edgereel/edgereel/chaos/hooks"
-	"github.com/edgereel/edgereel/chaos/processes"
+	"github.com/edgereel/edgereel/chaos/experiment/processes"
+	"github.com/edgereel/edgereel/chaos/faults"
 	"github.com/edgereel/edgereel/chaos/scenario"
 	"github.com/edgereel/edgereel/node/config"
 )
@@ -49,7 +49,7 @@ func frailNodes(t *testing.T) *spawned {
 	if err := cluster.Await(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	return &spawned{cluster: cluster, hooks: hooks.Caller{HTTP: cluster.HTTP()}}
+	return &spawned{cluster: cluster, hooks: faults.Caller{HTTP: cluster.HTTP()}}
 }
 
 // makeAndHeal gives what went wrong in the making. The heal comes at once and must leave all nodes running.

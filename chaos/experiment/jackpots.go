@@ -9,12 +9,12 @@ import (
 	"sync"
 	"time"
 
-	"github.com/edgereel/edgereel/api/faults"
 	"github.com/edgereel/edgereel/api/token"
+	"github.com/edgereel/edgereel/audit/load"
+	"github.com/edgereel/edgereel/chaos/faults"
+	"github.com/edgereel/edgereel/chaos/faults/wintrap"
 	"github.com/edgereel/edgereel/chaos/internal/prizes"
-	"github.com/edgereel/edgereel/chaos/load"
-	"github.com/edgereel/edgereel/internal/chaos/wintrap"
-	"github.com/edgereel/edgereel/internal/util/wait"
+	"github.com/edgereel/edgereel/internal/wait"
 )
 
 // offerJackpots gives a pool to the brand of some players, and has the first of them watch its

@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 
 	"github.com/edgereel/edgereel/chaos/scenario"
-	"github.com/edgereel/edgereel/internal/util/secretfile"
+	"github.com/edgereel/edgereel/internal/secretfile"
 )
 
 // injectKeyServiceDown tests that nodes can restart while their key management service

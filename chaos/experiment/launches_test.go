@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/edgereel/edgereel/chaos/scenario"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/testkit/tier"
 )
 
 func TestLaunchDoubts(t *testing.T) {

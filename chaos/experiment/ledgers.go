@@ -3,8 +3,8 @@ package experiment
 import (
 	"context"
 
-	"github.com/edgereel/edgereel/chaos/verify"
-	"github.com/edgereel/edgereel/internal/util/wait"
+	"github.com/edgereel/edgereel/audit/verify"
+	"github.com/edgereel/edgereel/internal/wait"
 )
 
 // copyTries is the number of attempts to copy a node's ledger. A node that has just

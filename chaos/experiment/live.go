@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/edgereel/edgereel/api/faults"
 	"github.com/edgereel/edgereel/api/token"
-	"github.com/edgereel/edgereel/chaos/outside"
+	"github.com/edgereel/edgereel/chaos/experiment/outside"
+	"github.com/edgereel/edgereel/chaos/faults"
 	"github.com/edgereel/edgereel/chaos/scenario"
 	"github.com/edgereel/edgereel/client"
 )

@@ -11,7 +11,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/token"
 	"github.com/edgereel/edgereel/client"
-	"github.com/edgereel/edgereel/internal/util/termtext"
+	"github.com/edgereel/edgereel/internal/termtext"
 )
 
 // runSubject is the name in the personal token that a run issues for itself and revokes at its end.

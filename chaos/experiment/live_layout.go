@@ -12,7 +12,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/chaos/scenario"
 	"github.com/edgereel/edgereel/client"
-	"github.com/edgereel/edgereel/internal/cluster/ports"
+	"github.com/edgereel/edgereel/node/peers/reach"
 )
 
 // firstStatusLimit is the timeout of a status call that has to connect first.
@@ -81,7 +81,7 @@ func (in *existing) discover(ctx context.Context) (scenario.Target, error) {
 // include adds a node to the run.
 func (in *existing) include(n client.Node, status *edgereelv1.StatusResponse) {
 	in.Nodes, in.cluster = append(in.Nodes, n), status.GetCluster()
-	in.advertised = append(in.advertised, ports.Of(n.Address, status)...)
+	in.advertised = append(in.advertised, reach.Of(n.Address, status)...)
 	if !slices.Contains(in.builds, status.GetVersion()) {
 		in.builds = append(in.builds, status.GetVersion())
 	}

@@ -10,9 +10,9 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/chaos/load"
+	"github.com/edgereel/edgereel/audit/load"
 	"github.com/edgereel/edgereel/client"
-	"github.com/edgereel/edgereel/internal/casino/moneytext"
+	"github.com/edgereel/edgereel/wallet/moneytext"
 )
 
 // fundedStakes is the number of stakes that a player of an existing cluster gets at a time.

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/chaos/load"
+	"github.com/edgereel/edgereel/audit/load"
 	"github.com/edgereel/edgereel/client"
 )
 

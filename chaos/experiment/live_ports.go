@@ -7,8 +7,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/cluster/ports"
-	"github.com/edgereel/edgereel/internal/util/wait"
+	"github.com/edgereel/edgereel/internal/wait"
+	"github.com/edgereel/edgereel/node/peers/reach"
 )
 
 const (
@@ -30,7 +30,7 @@ type Port struct {
 
 // watchedPort counts the latest failed checks of a port.
 type watchedPort struct {
-	ports.Port
+	reach.Port
 	failures atomic.Int32
 }
 
@@ -66,7 +66,7 @@ func (in *existing) inspectPorts(ctx context.Context) {
 		}
 		return nil
 	})
-	isBrowser := func(p *watchedPort) bool { return p.Kind == ports.Browser }
+	isBrowser := func(p *watchedPort) bool { return p.Kind == reach.Browser }
 	reachesBrowsers := slices.ContainsFunc(in.watched, func(p *watchedPort) bool { return isBrowser(p) && !p.isClosed() })
 	if !reachesBrowsers && slices.ContainsFunc(in.watched, isBrowser) {
 		in.watched = slices.DeleteFunc(in.watched, isBrowser)

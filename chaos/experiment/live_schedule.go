@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/util/wait"
+	"github.com/edgereel/edgereel/internal/wait"
 )
 
 // faults injects the scenario's faults or watches for somebody else's, and returns how far they

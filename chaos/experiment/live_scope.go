@@ -9,7 +9,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/edgereel/edgereel/internal/util/wait"
+	"github.com/edgereel/edgereel/internal/wait"
 )
 
 // straySamples is how many samples in a row must show trouble at a node that no fault selected. It

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/edgereel/edgereel/api/faults"
 	"github.com/edgereel/edgereel/api/token"
+	"github.com/edgereel/edgereel/chaos/faults"
 	"github.com/edgereel/edgereel/chaos/scenario"
 )
 

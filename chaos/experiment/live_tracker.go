@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/edgereel/edgereel/chaos/outside"
+	"github.com/edgereel/edgereel/chaos/experiment/outside"
 	"github.com/edgereel/edgereel/chaos/scenario"
-	"github.com/edgereel/edgereel/internal/util/wait"
+	"github.com/edgereel/edgereel/internal/wait"
 )
 
 const (

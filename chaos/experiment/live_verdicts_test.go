@@ -10,11 +10,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/edgereel/edgereel/chaos/history"
-	"github.com/edgereel/edgereel/chaos/outside"
+	"github.com/edgereel/edgereel/audit/history"
+	"github.com/edgereel/edgereel/chaos/experiment/outside"
 	"github.com/edgereel/edgereel/chaos/scenario"
-	"github.com/edgereel/edgereel/internal/testkit/loopback"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/testkit/loopback"
+	"github.com/edgereel/edgereel/testkit/tier"
 	"github.com/edgereel/edgereel/transport/simnet"
 )
 

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/edgereel/edgereel/chaos/outside"
-	"github.com/edgereel/edgereel/internal/util/wait"
+	"github.com/edgereel/edgereel/chaos/experiment/outside"
+	"github.com/edgereel/edgereel/internal/wait"
 )
 
 // watcher turns the symptoms of somebody else's faults into events. A fault lasts from the first

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/edgereel/edgereel/internal/testkit/binaries"
+	"github.com/edgereel/edgereel/testkit/binaries"
 )
 
 func TestMain(m *testing.M) { binaries.Main(m) }

@@ -6,9 +6,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/edgereel/edgereel/chaos/history"
-	"github.com/edgereel/edgereel/chaos/internal/stats"
+	"github.com/edgereel/edgereel/audit/history"
 	"github.com/edgereel/edgereel/chaos/scenario"
+	"github.com/edgereel/edgereel/internal/stats"
 )
 
 // meter tracks recent acknowledgements to detect the steady state. mu guards all

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/edgereel/edgereel/audit/verify"
 	"github.com/edgereel/edgereel/chaos/scenario"
-	"github.com/edgereel/edgereel/chaos/verify"
 )
 
 // clockSlack is the tolerance for comparing timeline timestamps. They come from the

@@ -7,7 +7,7 @@ import (
 	"net/url"
 	"time"
 
-	"github.com/edgereel/edgereel/api/faults"
+	"github.com/edgereel/edgereel/chaos/faults"
 	"github.com/edgereel/edgereel/chaos/scenario"
 )
 

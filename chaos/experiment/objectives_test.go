@@ -5,9 +5,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/edgereel/edgereel/chaos/load"
+	"github.com/edgereel/edgereel/audit/load"
+	"github.com/edgereel/edgereel/audit/verify"
 	"github.com/edgereel/edgereel/chaos/scenario"
-	"github.com/edgereel/edgereel/chaos/verify"
 )
 
 // An objective is met at its limit. It is missed above it, and if nothing was measured.

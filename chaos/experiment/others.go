@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/edgereel/edgereel/chaos/history"
-	"github.com/edgereel/edgereel/chaos/internal/stats"
+	"github.com/edgereel/edgereel/audit/history"
+	"github.com/edgereel/edgereel/internal/stats"
 )
 
 // Others holds the latencies of players whose shard never lost its quorum.

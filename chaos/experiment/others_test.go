@@ -3,7 +3,7 @@ package experiment
 import (
 	"testing"
 
-	"github.com/edgereel/edgereel/chaos/history"
+	"github.com/edgereel/edgereel/audit/history"
 )
 
 // TestOthers: who lost the majority of his shard is no measure of how the others fare.

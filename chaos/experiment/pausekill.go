@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/chaos/scenario"
-	"github.com/edgereel/edgereel/internal/util/wait"
+	"github.com/edgereel/edgereel/internal/wait"
 )
 
 // These values model a failing machine. It stalls for about one election timeout, runs

@@ -5,9 +5,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/edgereel/edgereel/chaos/history"
-	"github.com/edgereel/edgereel/chaos/internal/coverage"
-	"github.com/edgereel/edgereel/chaos/load"
+	"github.com/edgereel/edgereel/audit/history"
+	"github.com/edgereel/edgereel/audit/load"
 )
 
 // openAtOnce is how many of the scenario's wallets are opened concurrently. Each takes
@@ -78,7 +77,7 @@ func (r *run) openBrand(ctx context.Context, group uint64, keeper *casino) ([]lo
 	open := func(batch, size int) ([]load.Seat, error) {
 		return r.openWallets(ctx, fmt.Sprintf("%d-%d", group, batch), size, openAtOnce, keeper)
 	}
-	seats, err := coverage.Choose(s.Load.Players, s.Target.Shards, open, func(seat load.Seat) uint32 {
+	seats, err := Choose(s.Load.Players, s.Target.Shards, open, func(seat load.Seat) uint32 {
 		value, _ := r.walletShards.Load(seat.Wallet)
 		shard, _ := value.(uint32)
 		return shard

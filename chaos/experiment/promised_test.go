@@ -12,10 +12,10 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/edgereel/edgereel/chaos/history"
+	"github.com/edgereel/edgereel/audit/history"
 	"github.com/edgereel/edgereel/chaos/scenario"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
-	"github.com/edgereel/edgereel/internal/util/yamledit"
+	"github.com/edgereel/edgereel/internal/yamledit"
+	"github.com/edgereel/edgereel/testkit/tier"
 )
 
 // TestGuarantees_Scenarios runs every scenario that GUARANTEES.md cites, with all of its faults.

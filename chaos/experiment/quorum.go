@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/edgereel/edgereel/chaos/history"
+	"github.com/edgereel/edgereel/audit/history"
 	"github.com/edgereel/edgereel/chaos/scenario"
 )
 

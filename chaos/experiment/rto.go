@@ -6,9 +6,9 @@ import (
 	"sort"
 	"time"
 
-	"github.com/edgereel/edgereel/chaos/history"
-	"github.com/edgereel/edgereel/chaos/internal/stats"
-	"github.com/edgereel/edgereel/chaos/load"
+	"github.com/edgereel/edgereel/audit/history"
+	"github.com/edgereel/edgereel/audit/load"
+	"github.com/edgereel/edgereel/internal/stats"
 )
 
 // Outage measures the effect of one fault on the players.

@@ -11,10 +11,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/edgereel/edgereel/api/faults"
-	"github.com/edgereel/edgereel/chaos/hooks"
+	"github.com/edgereel/edgereel/chaos/experiment/processes"
+	"github.com/edgereel/edgereel/chaos/faults"
 	"github.com/edgereel/edgereel/chaos/links"
-	"github.com/edgereel/edgereel/chaos/processes"
 	"github.com/edgereel/edgereel/chaos/scenario"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/node/config"
@@ -28,7 +27,7 @@ type spawned struct {
 	run        *run
 	cluster    *processes.Cluster
 	linkFaults *linkFaults
-	hooks      hooks.Caller
+	hooks      faults.Caller
 	// collector receives the nodes' traces. It is nil unless the scenario uses
 	// collector_down.
 	collector *collector

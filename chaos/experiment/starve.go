@@ -6,9 +6,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/edgereel/edgereel/chaos/processes"
+	"github.com/edgereel/edgereel/chaos/experiment/processes"
 	"github.com/edgereel/edgereel/chaos/scenario"
-	"github.com/edgereel/edgereel/internal/util/wait"
+	"github.com/edgereel/edgereel/internal/wait"
 )
 
 // starvePeriod is the length of one suspend-and-resume cycle. It imitates an

@@ -7,14 +7,14 @@ import (
 	"slices"
 	"time"
 
-	"github.com/edgereel/edgereel/chaos/check"
-	"github.com/edgereel/edgereel/chaos/history"
+	"github.com/edgereel/edgereel/audit/check"
+	"github.com/edgereel/edgereel/audit/history"
+	"github.com/edgereel/edgereel/audit/load"
+	"github.com/edgereel/edgereel/audit/verify"
 	"github.com/edgereel/edgereel/chaos/internal/prizes"
-	"github.com/edgereel/edgereel/chaos/internal/stats"
 	"github.com/edgereel/edgereel/chaos/internal/undone"
-	"github.com/edgereel/edgereel/chaos/load"
 	"github.com/edgereel/edgereel/chaos/scenario"
-	"github.com/edgereel/edgereel/chaos/verify"
+	"github.com/edgereel/edgereel/internal/stats"
 )
 
 // Verdict is the overall outcome of a run.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/edgereel/edgereel/chaos/history"
+	"github.com/edgereel/edgereel/audit/history"
 )
 
 // period is a time from one Unix nanosecond up to, but not including, another.

@@ -4,7 +4,7 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/util/linkqueue"
+	"github.com/edgereel/edgereel/transport/simnet"
 )
 
 // Background describes one direction of a healthy link. A Rule adds to its effects, and
@@ -27,7 +27,7 @@ func (l *Links) SetBackground(from, to string, b Background) {
 // wire is a link's background and its queue. A nil wire is a perfect link.
 type wire struct {
 	Background
-	queue linkqueue.Queue
+	queue simnet.Queue
 }
 
 // cross decides whether and when a packet reaches the other end.

@@ -8,8 +8,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/edgereel/edgereel/internal/chaos/faultcatalog"
-	"github.com/edgereel/edgereel/internal/util/timetext"
+	"github.com/edgereel/edgereel/chaos/faults/faultcatalog"
+	"github.com/edgereel/edgereel/internal/timetext"
 )
 
 // Level is an environment in which a fault is available.

@@ -5,7 +5,7 @@ import (
 	"os"
 	"testing"
 
-	"github.com/edgereel/edgereel/internal/testkit/reference"
+	"github.com/edgereel/edgereel/testkit/reference"
 )
 
 var update = flag.Bool("update", false, "write FORMAT.md anew")

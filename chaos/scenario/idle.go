@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/util/timetext"
+	"github.com/edgereel/edgereel/internal/timetext"
 )
 
 // The shortest fault duration and the shortest added delay that have an observable

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/edgereel/edgereel/internal/chaos/wintrap"
+	"github.com/edgereel/edgereel/chaos/faults/wintrap"
 )
 
 // jackpots checks the faults that wait for a step of a win.

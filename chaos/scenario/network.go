@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/edgereel/edgereel/internal/chaos/continents"
+	"github.com/edgereel/edgereel/transport/simnet/continents"
 )
 
 const leastBandwidthMbit = 0.01

@@ -13,7 +13,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/edgereel/edgereel/internal/util/timetext"
+	"github.com/edgereel/edgereel/internal/timetext"
 )
 
 // Problem is one validation error. Line is 0 if it concerns the whole file.

@@ -3,7 +3,7 @@ package scenario
 import (
 	"testing"
 
-	"github.com/edgereel/edgereel/internal/cluster/provision"
+	"github.com/edgereel/edgereel/node/trust/provision"
 )
 
 // The files state the count as a number, so that a saved run keeps its meaning if the

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/edgereel/edgereel/chaos/scenario"
-	"github.com/edgereel/edgereel/internal/testkit/released"
+	"github.com/edgereel/edgereel/testkit/released"
 )
 
 // askReleased prints the scenarios of a release and how it parses them.
@@ -15,7 +15,6 @@ import (
 	"encoding/json"
 	"os"
 
-	"github.com/edgereel/edgereel/chaos/scenario"
 )
 
 func main() {

@@ -3,7 +3,7 @@ package scenario
 import (
 	"time"
 
-	"github.com/edgereel/edgereel/internal/util/timetext"
+	"github.com/edgereel/edgereel/internal/timetext"
 )
 
 // Version is the version of the scenario file format.

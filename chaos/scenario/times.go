@@ -6,7 +6,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/edgereel/edgereel/internal/util/yamledit"
+	"github.com/edgereel/edgereel/internal/yamledit"
 )
 
 // Times rewrites a scenario so that its repeating steps together inject the given

@@ -12,7 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/edgereel/edgereel/chaos/load"
+	"github.com/edgereel/edgereel/audit/load"
 	"github.com/edgereel/edgereel/chaos/sim"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/node/config"

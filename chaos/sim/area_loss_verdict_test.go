@@ -4,9 +4,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/edgereel/edgereel/chaos/history"
+	"github.com/edgereel/edgereel/audit/history"
+	"github.com/edgereel/edgereel/audit/load"
 	"github.com/edgereel/edgereel/chaos/internal/undone"
-	"github.com/edgereel/edgereel/chaos/load"
 )
 
 func TestJudgeLosses_FindsFailuresElsewhere(t *testing.T) {

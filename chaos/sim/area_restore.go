@@ -10,15 +10,14 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
-	"github.com/edgereel/edgereel/internal/backup"
-	"github.com/edgereel/edgereel/internal/backup/restore"
-	"github.com/edgereel/edgereel/internal/backup/target"
-	"github.com/edgereel/edgereel/internal/chaos/continents"
-	"github.com/edgereel/edgereel/internal/cluster/provision"
-	"github.com/edgereel/edgereel/internal/util/wait"
+	"github.com/edgereel/edgereel/internal/wait"
+	"github.com/edgereel/edgereel/node/backup"
+	"github.com/edgereel/edgereel/node/backup/restore"
 	"github.com/edgereel/edgereel/node/config"
-	"github.com/edgereel/edgereel/node/restoring"
+	"github.com/edgereel/edgereel/node/trust/provision"
 	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/objectstore/target"
+	"github.com/edgereel/edgereel/transport/simnet/continents"
 )
 
 // noticeLimit is the time in which the other areas must notice a loss.
@@ -109,7 +108,7 @@ func (c *Cluster) planRestore(ctx context.Context, via healthyVoter, area int, s
 		ReaderConfig: backup.ReaderConfig{Store: store, Cluster: clusterName, Identities: []age.Identity{c.backup.key}},
 		Target:       at, Area: continents.Areas[area], Segments: 1, Wait: new(time.Second),
 	}
-	restoring.Prepare(&cfg)
+	restore.Prepare(&cfg)
 	job, err := restore.OpenArea(ctx, cfg, via, from...)
 	return job, done, err
 }

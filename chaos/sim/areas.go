@@ -1,9 +1,9 @@
 package sim
 
 import (
-	"github.com/edgereel/edgereel/internal/chaos/continents"
-	"github.com/edgereel/edgereel/internal/cluster/provision"
 	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/node/trust/provision"
+	"github.com/edgereel/edgereel/transport/simnet/continents"
 )
 
 // placeInAreas gives a plan's nodes their areas, and each area a brand.

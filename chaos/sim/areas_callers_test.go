@@ -10,11 +10,11 @@ import (
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/chaos/load"
+	"github.com/edgereel/edgereel/audit/load"
 	"github.com/edgereel/edgereel/client"
-	"github.com/edgereel/edgereel/internal/chaos/continents"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
-	"github.com/edgereel/edgereel/internal/util/wait"
+	"github.com/edgereel/edgereel/internal/wait"
+	"github.com/edgereel/edgereel/testkit/tier"
+	"github.com/edgereel/edgereel/transport/simnet/continents"
 )
 
 // cutNodes cuts or heals the links between the nodes of ap and the other nodes, as a failed VPN

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/testkit/tier"
 )
 
 // The link joins the registry's leader to a voter of another area that has no vote in the registry.

@@ -8,13 +8,13 @@ import (
 	"time"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/internal/cluster/keystore"
-	"github.com/edgereel/edgereel/internal/cluster/provision"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
-	"github.com/edgereel/edgereel/internal/util/wait"
+	"github.com/edgereel/edgereel/internal/wait"
 	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/node/trust/keystore"
+	"github.com/edgereel/edgereel/node/trust/provision"
 	"github.com/edgereel/edgereel/storage/memfs"
+	"github.com/edgereel/edgereel/testkit/tier"
 )
 
 // An edge keeps the registry only in memory. With four or more areas, some have no voter of the

@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/client"
-	"github.com/edgereel/edgereel/internal/chaos/continents"
-	"github.com/edgereel/edgereel/internal/cluster/provision"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
-	"github.com/edgereel/edgereel/internal/util/wait"
+	"github.com/edgereel/edgereel/internal/wait"
+	"github.com/edgereel/edgereel/node/trust/provision"
+	"github.com/edgereel/edgereel/testkit/tier"
+	"github.com/edgereel/edgereel/transport/simnet/continents"
 )
 
 // timings collects durations by name.

@@ -11,15 +11,15 @@ import (
 	"time"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/audit/load"
+	"github.com/edgereel/edgereel/audit/verify"
+	"github.com/edgereel/edgereel/chaos/faults/wintrap"
 	"github.com/edgereel/edgereel/chaos/internal/prizes"
-	"github.com/edgereel/edgereel/chaos/load"
-	"github.com/edgereel/edgereel/chaos/verify"
 	"github.com/edgereel/edgereel/client"
-	"github.com/edgereel/edgereel/internal/backup/restore"
-	"github.com/edgereel/edgereel/internal/chaos/continents"
-	"github.com/edgereel/edgereel/internal/chaos/wintrap"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
-	"github.com/edgereel/edgereel/internal/util/wait"
+	"github.com/edgereel/edgereel/internal/wait"
+	"github.com/edgereel/edgereel/node/backup/restore"
+	"github.com/edgereel/edgereel/testkit/tier"
+	"github.com/edgereel/edgereel/transport/simnet/continents"
 	"github.com/edgereel/edgereel/wallet"
 )
 

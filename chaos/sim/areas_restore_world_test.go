@@ -3,8 +3,8 @@ package sim
 import (
 	"path/filepath"
 
-	"github.com/edgereel/edgereel/internal/backup/restore"
-	"github.com/edgereel/edgereel/internal/cluster/provision"
+	"github.com/edgereel/edgereel/node/backup/restore"
+	"github.com/edgereel/edgereel/node/trust/provision"
 )
 
 func (w *areaWorld) firstVoter() healthyVoter {

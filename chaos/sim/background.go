@@ -4,8 +4,8 @@ import (
 	"net/netip"
 	"slices"
 
-	"github.com/edgereel/edgereel/internal/chaos/continents"
 	"github.com/edgereel/edgereel/transport/simnet"
+	"github.com/edgereel/edgereel/transport/simnet/continents"
 )
 
 // addHost adds a host to a region, and connects it to the other hosts.

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/chaos/sim"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/testkit/tier"
 )
 
 // The leader dies before and after the casino books a bet, a win and a cancellation. Then the

@@ -4,7 +4,7 @@ import (
 	"maps"
 	"testing"
 
-	"github.com/edgereel/edgereel/internal/chaos/faultcatalog"
+	"github.com/edgereel/edgereel/chaos/faults/faultcatalog"
 )
 
 // The catalogue lists exactly the kinds that this simulation implements, and each

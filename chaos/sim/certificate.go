@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/cluster/provision"
-	"github.com/edgereel/edgereel/internal/util/wait"
+	"github.com/edgereel/edgereel/internal/wait"
+	"github.com/edgereel/edgereel/node/trust/provision"
 )
 
 // expiry restarts a node with a certificate that soon expires. After the expiry, it

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/backup"
-	"github.com/edgereel/edgereel/internal/util/objectstore"
+	"github.com/edgereel/edgereel/node/backup"
+	"github.com/edgereel/edgereel/storage/objectstore"
 )
 
 // shortRetention is less than a Skew, so that the whole backup seems expired to a fast clock.

@@ -11,11 +11,11 @@ import (
 	"time"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/chaos/history"
+	"github.com/edgereel/edgereel/audit/history"
 	"github.com/edgereel/edgereel/client"
-	"github.com/edgereel/edgereel/internal/backup"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
-	"github.com/edgereel/edgereel/internal/util/wait"
+	"github.com/edgereel/edgereel/internal/wait"
+	"github.com/edgereel/edgereel/node/backup"
+	"github.com/edgereel/edgereel/testkit/tier"
 )
 
 // The uploading voter boots with a fast clock and with a slow one. Then a region is lost while the

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/util/wait"
+	"github.com/edgereel/edgereel/internal/wait"
 	"github.com/edgereel/edgereel/transport"
 	"github.com/edgereel/edgereel/transport/simnet"
 )

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/chaos/sim"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/testkit/tier"
 )
 
 // In the long tier, each situation meets a current and an older disk. Some groups are idle, so

@@ -18,20 +18,20 @@ import (
 	"time"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/chaos/trace"
+	"github.com/edgereel/edgereel/chaos/sim/trace"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/games/trials"
-	"github.com/edgereel/edgereel/internal/casino/sandbox"
-	"github.com/edgereel/edgereel/internal/chaos/continents"
-	"github.com/edgereel/edgereel/internal/cluster/provision"
 	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
-	"github.com/edgereel/edgereel/node/push"
+	"github.com/edgereel/edgereel/node/releases/push"
+	"github.com/edgereel/edgereel/node/seamless/sandbox"
 	"github.com/edgereel/edgereel/node/telemetry"
+	"github.com/edgereel/edgereel/node/trust/provision"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/storage/memfs"
 	"github.com/edgereel/edgereel/transport"
 	"github.com/edgereel/edgereel/transport/simnet"
+	"github.com/edgereel/edgereel/transport/simnet/continents"
 )
 
 // segmentBytes is small, so that log segments are created and deleted often.

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/internal/chaos/continents"
-	"github.com/edgereel/edgereel/internal/testkit/poll"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/testkit/poll"
+	"github.com/edgereel/edgereel/testkit/tier"
+	"github.com/edgereel/edgereel/transport/simnet/continents"
 )
 
 // These tests run in virtual time, so their durations depend on the links and not on the machine.

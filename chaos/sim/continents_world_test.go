@@ -11,14 +11,14 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/edgereel/edgereel/chaos/load"
+	"github.com/edgereel/edgereel/audit/load"
 	"github.com/edgereel/edgereel/chaos/sim"
 	"github.com/edgereel/edgereel/client"
-	"github.com/edgereel/edgereel/internal/chaos/continents"
-	"github.com/edgereel/edgereel/internal/testkit/poll"
-	"github.com/edgereel/edgereel/internal/util/wait"
+	"github.com/edgereel/edgereel/internal/wait"
 	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/testkit/poll"
 	"github.com/edgereel/edgereel/transport/simnet"
+	"github.com/edgereel/edgereel/transport/simnet/continents"
 )
 
 const (

@@ -7,7 +7,7 @@ import (
 	"net/netip"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/util/wait"
+	"github.com/edgereel/edgereel/internal/wait"
 )
 
 // lookUp is the nodes' resolver. The founding voters call each other by their names.

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/util/wait"
-	"github.com/edgereel/edgereel/node/membership"
+	"github.com/edgereel/edgereel/internal/wait"
+	"github.com/edgereel/edgereel/node/mesh/membership"
 	"github.com/edgereel/edgereel/transport/simnet"
 )
 

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/chaos/sim"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/testkit/tier"
 )
 
 // A leader's disk hangs for 12 seconds. Its players move on at once, and the node exits only

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/edgereel/edgereel/chaos/history"
-	"github.com/edgereel/edgereel/internal/util/wait"
+	"github.com/edgereel/edgereel/audit/history"
+	"github.com/edgereel/edgereel/internal/wait"
 	"github.com/edgereel/edgereel/transport/simnet"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/edgereel/edgereel/chaos/history"
+	"github.com/edgereel/edgereel/audit/history"
 )
 
 // waits measures how long players waited for acknowledgements and attributes each wait

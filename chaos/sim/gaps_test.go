@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/edgereel/edgereel/chaos/history"
+	"github.com/edgereel/edgereel/audit/history"
 )
 
 func TestWaits(t *testing.T) {

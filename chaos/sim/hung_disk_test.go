@@ -8,8 +8,8 @@ import (
 	"time"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/testkit/tier"
 )
 
 // The registry's leader has a hung disk. Another voter takes over long before the disk

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/chaos/sim"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/testkit/tier"
 	"github.com/edgereel/edgereel/transport/simnet"
 )
 

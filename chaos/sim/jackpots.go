@@ -8,13 +8,13 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/edgereel/edgereel/chaos/history"
+	"github.com/edgereel/edgereel/audit/history"
+	"github.com/edgereel/edgereel/audit/verify"
+	"github.com/edgereel/edgereel/chaos/faults/wintrap"
 	"github.com/edgereel/edgereel/chaos/internal/prizes"
-	"github.com/edgereel/edgereel/chaos/verify"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/games"
-	"github.com/edgereel/edgereel/internal/chaos/wintrap"
-	"github.com/edgereel/edgereel/internal/util/wait"
+	"github.com/edgereel/edgereel/internal/wait"
 )
 
 const (

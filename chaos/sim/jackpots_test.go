@@ -7,10 +7,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/edgereel/edgereel/chaos/history"
+	"github.com/edgereel/edgereel/audit/history"
+	"github.com/edgereel/edgereel/chaos/faults/wintrap"
 	"github.com/edgereel/edgereel/chaos/sim"
-	"github.com/edgereel/edgereel/internal/chaos/wintrap"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/testkit/tier"
 )
 
 func withJackpots(seed uint64, faults ...sim.Fault) sim.Config {

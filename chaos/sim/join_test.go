@@ -8,7 +8,7 @@ import (
 
 	"github.com/edgereel/edgereel/chaos/internal/scale"
 	"github.com/edgereel/edgereel/client"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/testkit/tier"
 )
 
 // A join asks the leader of every shard, and has too little time to ask them in turn.

@@ -12,11 +12,11 @@ import (
 
 	"filippo.io/age"
 
-	"github.com/edgereel/edgereel/internal/chaos/continents"
-	"github.com/edgereel/edgereel/internal/cluster/provision"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/gateway"
+	"github.com/edgereel/edgereel/node/trust/provision"
 	"github.com/edgereel/edgereel/transport/simnet"
+	"github.com/edgereel/edgereel/transport/simnet/continents"
 )
 
 // Names and ports of a simulated cluster.

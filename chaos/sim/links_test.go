@@ -24,15 +24,15 @@ import (
 
 	"github.com/edgereel/edgereel/api/dsse"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/audit/load"
 	"github.com/edgereel/edgereel/chaos/internal/scale"
-	"github.com/edgereel/edgereel/chaos/load"
 	"github.com/edgereel/edgereel/chaos/swap"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/gamelogic/gate"
 	"github.com/edgereel/edgereel/gamelogic/table"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
-	"github.com/edgereel/edgereel/internal/util/wait"
+	"github.com/edgereel/edgereel/internal/wait"
 	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/testkit/tier"
 	"github.com/edgereel/edgereel/transport/simnet"
 )
 

@@ -12,10 +12,10 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/token"
-	"github.com/edgereel/edgereel/chaos/load"
+	"github.com/edgereel/edgereel/audit/load"
 	"github.com/edgereel/edgereel/client"
-	"github.com/edgereel/edgereel/internal/cluster/provision"
-	"github.com/edgereel/edgereel/internal/util/wait"
+	"github.com/edgereel/edgereel/internal/wait"
+	"github.com/edgereel/edgereel/node/trust/provision"
 )
 
 // The visitors have a brand of their own. It has a minimum round time, and a jackpot that every

@@ -7,7 +7,7 @@ import (
 
 	"github.com/edgereel/edgereel/node/gateway"
 	"github.com/edgereel/edgereel/node/leader"
-	"github.com/edgereel/edgereel/node/membership"
+	"github.com/edgereel/edgereel/node/mesh/membership"
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/node/router"
 )

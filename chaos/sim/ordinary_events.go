@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/chaos/continents"
-	"github.com/edgereel/edgereel/internal/util/wait"
+	"github.com/edgereel/edgereel/internal/wait"
 	"github.com/edgereel/edgereel/transport/simnet"
+	"github.com/edgereel/edgereel/transport/simnet/continents"
 )
 
 const (

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/chaos/sim"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/testkit/tier"
 )
 
 var ordinaryKinds = []sim.Kind{sim.NewAddress, sim.DeadLink, sim.RouteChange, sim.ClocksBack}

@@ -4,8 +4,8 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"github.com/edgereel/edgereel/chaos/plan"
-	"github.com/edgereel/edgereel/internal/chaos/faultcatalog"
+	"github.com/edgereel/edgereel/chaos/faults/faultcatalog"
+	"github.com/edgereel/edgereel/chaos/sim/plan"
 )
 
 // stackName identifies this simulation in plans and in the fault catalogue.

@@ -6,7 +6,7 @@ import (
 	"math/rand/v2"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/chaos/load"
+	"github.com/edgereel/edgereel/audit/load"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/games/trials"
 )

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/util/wait"
+	"github.com/edgereel/edgereel/internal/wait"
 )
 
 // restartAfter is the simulated supervisor's delay before it restarts a stopped node.

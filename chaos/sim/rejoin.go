@@ -9,8 +9,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/cluster/voters"
-	"github.com/edgereel/edgereel/internal/util/wait"
+	"github.com/edgereel/edgereel/internal/wait"
+	"github.com/edgereel/edgereel/node/shards/voters"
 	"github.com/edgereel/edgereel/storage/memfs"
 )
 

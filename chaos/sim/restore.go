@@ -12,14 +12,13 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
-	"github.com/edgereel/edgereel/internal/backup"
-	"github.com/edgereel/edgereel/internal/backup/lineage"
-	"github.com/edgereel/edgereel/internal/backup/restore"
-	"github.com/edgereel/edgereel/internal/backup/target"
-	"github.com/edgereel/edgereel/internal/cluster/provision"
-	"github.com/edgereel/edgereel/internal/util/wait"
+	"github.com/edgereel/edgereel/internal/wait"
+	"github.com/edgereel/edgereel/node/backup"
+	"github.com/edgereel/edgereel/node/backup/lineage"
+	"github.com/edgereel/edgereel/node/backup/restore"
 	"github.com/edgereel/edgereel/node/config"
-	"github.com/edgereel/edgereel/node/restoring"
+	"github.com/edgereel/edgereel/node/trust/provision"
+	"github.com/edgereel/edgereel/storage/objectstore/target"
 )
 
 // The moments at which a group's backup can end.
@@ -121,7 +120,7 @@ func (b *backupDir) restore(ctx context.Context, p provision.Plan, dir string) (
 		ReaderConfig: backup.ReaderConfig{Store: store, Cluster: clusterName, Identities: []age.Identity{b.key}},
 		Target:       config.Target{URL: b.path}, AllowMissing: true, Role: lineage.Takeover, Wait: new(time.Duration),
 	}
-	restoring.Prepare(&cfg)
+	restore.Prepare(&cfg)
 	job, err := restore.Open(ctx, cfg)
 	if err != nil {
 		return p, err

@@ -11,13 +11,13 @@ import (
 	"time"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/chaos/history"
+	"github.com/edgereel/edgereel/audit/history"
+	"github.com/edgereel/edgereel/audit/verify"
 	"github.com/edgereel/edgereel/chaos/internal/prizes"
 	"github.com/edgereel/edgereel/chaos/internal/undone"
-	"github.com/edgereel/edgereel/chaos/plan"
-	"github.com/edgereel/edgereel/chaos/verify"
+	"github.com/edgereel/edgereel/chaos/sim/plan"
 	"github.com/edgereel/edgereel/client"
-	"github.com/edgereel/edgereel/internal/util/wait"
+	"github.com/edgereel/edgereel/internal/wait"
 	"github.com/edgereel/edgereel/wallet"
 )
 

@@ -11,12 +11,12 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/consensus"
-	"github.com/edgereel/edgereel/internal/cluster/provision"
-	"github.com/edgereel/edgereel/internal/cluster/sockets"
 	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/telemetry"
+	"github.com/edgereel/edgereel/node/trust/provision"
 	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/transport/sockets"
 	"github.com/edgereel/edgereel/wallet"
 )
 

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/util/wait"
+	"github.com/edgereel/edgereel/internal/wait"
 )
 
 // ConsensusConfig says what to measure.

@@ -3,8 +3,8 @@ package trio
 import (
 	"time"
 
-	"github.com/edgereel/edgereel/internal/cluster/provision"
 	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/node/trust/provision"
 )
 
 // Identifiers used in the benchmark cluster.

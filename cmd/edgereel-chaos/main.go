@@ -6,9 +6,9 @@ import (
 	"context"
 	"os"
 
-	"github.com/edgereel/edgereel/cmd/edgereel-chaos/internal/cli"
+	"github.com/edgereel/edgereel/cmd/internal/chaoscli"
 )
 
 func main() {
-	os.Exit(cli.Main(context.Background(), os.Args[1:], os.Stdout, os.Stderr))
+	os.Exit(chaoscli.Main(context.Background(), os.Args[1:], os.Stdout, os.Stderr))
 }

@@ -9,8 +9,8 @@ import (
 	// only if the system has none.
 	_ "golang.org/x/crypto/x509roots/fallback"
 
-	"github.com/edgereel/edgereel/cmd/edgereel/internal/analyticscmd"
-	"github.com/edgereel/edgereel/cmd/edgereel/internal/cli"
+	"github.com/edgereel/edgereel/cmd/internal/analyticscmd"
+	"github.com/edgereel/edgereel/cmd/internal/cli"
 )
 
 func main() {

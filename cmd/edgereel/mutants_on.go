@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"os"
 
-	"github.com/edgereel/edgereel/chaos/mutants"
+	"github.com/edgereel/edgereel/chaos/sim/mutants"
 )
 
 // A build with the tag mutants has the deliberate bug that $CHAOS_MUTANT names. The variable lacks

@@ -18,8 +18,8 @@ import (
 
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/consensus/plain"
-	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/testkit/poll"
 	"github.com/edgereel/edgereel/transport"
 	"github.com/edgereel/edgereel/transport/raftnet"
 	"github.com/edgereel/edgereel/transport/simnet"

@@ -5,7 +5,7 @@ import (
 	"io"
 	"strings"
 
-	"github.com/edgereel/edgereel/internal/util/termtext"
+	"github.com/edgereel/edgereel/internal/termtext"
 )
 
 // maxCounts is the number of rows of a symbol. The last one also covers all higher counts.

@@ -12,7 +12,7 @@ import (
 
 	"github.com/edgereel/edgereel/gamelogic/gate"
 	"github.com/edgereel/edgereel/gamelogic/internal/tiny"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/testkit/tier"
 )
 
 // In one round of 3,200, a bonus can be sold for at least 25.00, which returns 1.01375 at a stake of 0.10.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/edgereel/edgereel/gamelogic/gate"
 	"github.com/edgereel/edgereel/gamelogic/internal/tiny"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/testkit/tier"
 )
 
 func oneIn(n int32) []byte { return tiny.Equal(tiny.Draw(n), tiny.I32(0)) }

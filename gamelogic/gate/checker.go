@@ -17,9 +17,9 @@ import (
 	"github.com/edgereel/edgereel/gamelogic/internal/paths"
 	"github.com/edgereel/edgereel/gamelogic/meter"
 	"github.com/edgereel/edgereel/gamelogic/proof"
+	"github.com/edgereel/edgereel/gamelogic/roundscript"
 	"github.com/edgereel/edgereel/gamelogic/table"
-	"github.com/edgereel/edgereel/internal/util/roundscript"
-	"github.com/edgereel/edgereel/internal/util/termtext"
+	"github.com/edgereel/edgereel/internal/termtext"
 )
 
 // checker runs the stages. One goroutine owns it; stages start workers of

@@ -12,7 +12,7 @@ import (
 	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/gamelogic/gate"
 	"github.com/edgereel/edgereel/gamelogic/internal/tiny"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/testkit/tier"
 )
 
 // prizeGame hides a prize in one of its boxes when a round opens, and lets the player pick after some

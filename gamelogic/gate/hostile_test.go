@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/edgereel/edgereel/gamelogic/gate"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/testkit/tier"
 )
 
 // No module of the hostile corpus passes, and none for want of a sheet alone.

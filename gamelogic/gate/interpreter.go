@@ -9,7 +9,7 @@ import (
 	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/gamelogic/internal/paths"
 	"github.com/edgereel/edgereel/gamelogic/proof"
-	"github.com/edgereel/edgereel/internal/util/roundscript"
+	"github.com/edgereel/edgereel/gamelogic/roundscript"
 )
 
 const (

@@ -9,7 +9,7 @@ import (
 	"strconv"
 
 	"github.com/edgereel/edgereel/gamelogic"
-	"github.com/edgereel/edgereel/internal/util/roundscript"
+	"github.com/edgereel/edgereel/gamelogic/roundscript"
 )
 
 // Measurement holds the simulated figures of one mode. It is zero if fewer than

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/edgereel/edgereel/gamelogic/proof"
-	"github.com/edgereel/edgereel/internal/util/roundscript"
+	"github.com/edgereel/edgereel/gamelogic/roundscript"
 )
 
 // These limits keep the report of a module that fails everywhere small and quick.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/edgereel/edgereel/gamelogic/internal/paths"
 	"github.com/edgereel/edgereel/gamelogic/internal/timing"
-	"github.com/edgereel/edgereel/internal/util/roundscript"
+	"github.com/edgereel/edgereel/gamelogic/roundscript"
 )
 
 const (

@@ -9,7 +9,7 @@ import (
 	"github.com/edgereel/edgereel/gamelogic/gate"
 	"github.com/edgereel/edgereel/gamelogic/internal/tiny"
 	"github.com/edgereel/edgereel/gamelogic/proof"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/testkit/tier"
 )
 
 // slowIf is a statement that uses about ten times the given fuel if the condition holds.

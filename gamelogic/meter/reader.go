@@ -3,7 +3,7 @@ package meter
 import (
 	"errors"
 
-	"github.com/edgereel/edgereel/internal/util/wasmread"
+	"github.com/edgereel/edgereel/gamelogic/wasmread"
 )
 
 var errExtra = errors.New("bytes are left over")

@@ -9,7 +9,7 @@ import (
 	"io/fs"
 	"os"
 
-	"github.com/edgereel/edgereel/internal/util/durable"
+	"github.com/edgereel/edgereel/internal/durable"
 )
 
 // checkpoint is the file of finished blocks, version 1.

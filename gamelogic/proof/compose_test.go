@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/edgereel/edgereel/gamelogic"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/testkit/tier"
 )
 
 // The published figure of a game with free spins is opening + p·10·f/(1-10·r):

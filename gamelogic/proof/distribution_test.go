@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/edgereel/edgereel/gamelogic/proof"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/testkit/tier"
 )
 
 // Half of the rounds end with nothing, the others take one stake.

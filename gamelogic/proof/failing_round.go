@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"github.com/edgereel/edgereel/gamelogic"
-	"github.com/edgereel/edgereel/internal/util/roundscript"
+	"github.com/edgereel/edgereel/gamelogic/roundscript"
 )
 
 // Limits of the search for the steps that lead to a state. It takes about a second at most.

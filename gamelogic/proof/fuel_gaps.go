@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"github.com/edgereel/edgereel/gamelogic/internal/timing"
-	"github.com/edgereel/edgereel/internal/util/roundscript"
+	"github.com/edgereel/edgereel/gamelogic/roundscript"
 )
 
 // FuelGap is a difference in the running time of one move, between states that a player cannot tell apart.

@@ -4,7 +4,7 @@ import (
 	"os"
 	"testing"
 
-	"github.com/edgereel/edgereel/internal/testkit/inputs"
+	"github.com/edgereel/edgereel/testkit/inputs"
 )
 
 func TestMain(m *testing.M) { os.Exit(inputs.Watch(m).Run()) }

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/edgereel/edgereel/gamelogic/proof"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/testkit/tier"
 )
 
 // published are the games of testdata/published with the figures of their

@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/edgereel/edgereel/gamelogic"
-	"github.com/edgereel/edgereel/internal/util/roundscript"
+	"github.com/edgereel/edgereel/gamelogic/roundscript"
 )
 
 // recorder is a player that keeps the script of its latest round. A simulation records nothing,

@@ -7,7 +7,7 @@ import (
 
 	"github.com/edgereel/edgereel/gamelogic/proof"
 	"github.com/edgereel/edgereel/gamelogic/table"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/testkit/tier"
 )
 
 // A table game is simulated on the same path, and agrees with what its weights say.

@@ -5,7 +5,7 @@ import (
 
 	"github.com/edgereel/edgereel/gamelogic/internal/tiny"
 	"github.com/edgereel/edgereel/gamelogic/proof"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/testkit/tier"
 )
 
 // Trees of every form are counted, whatever the path of zeros looks like and

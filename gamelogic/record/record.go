@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/edgereel/edgereel/internal/util/jsonformat"
+	"github.com/edgereel/edgereel/internal/jsonformat"
 )
 
 // Kind and Version identify the JSON format of a Round.

@@ -6,10 +6,10 @@ import (
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/internal/casino/amounts"
-	"github.com/edgereel/edgereel/internal/casino/jackpot"
-	"github.com/edgereel/edgereel/internal/proofs/tree"
+	"github.com/edgereel/edgereel/audit/tree"
 	"github.com/edgereel/edgereel/wallet"
+	"github.com/edgereel/edgereel/wallet/amounts"
+	"github.com/edgereel/edgereel/wallet/jackpot"
 )
 
 // linkedPageRecords is how many of a wallet's records one page of a round covers. Their

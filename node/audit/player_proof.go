@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/edgereel/edgereel/api"
-	"github.com/edgereel/edgereel/internal/proofs/tree"
+	"github.com/edgereel/edgereel/audit/tree"
 	"github.com/edgereel/edgereel/wallet"
 )
 

@@ -11,9 +11,9 @@ import (
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/internal/proofs/checkpoint"
-	"github.com/edgereel/edgereel/internal/proofs/roundproof"
-	"github.com/edgereel/edgereel/internal/proofs/tree"
+	"github.com/edgereel/edgereel/audit/checkpoint"
+	"github.com/edgereel/edgereel/audit/roundproof"
+	"github.com/edgereel/edgereel/audit/tree"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/wallet"
 )

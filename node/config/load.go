@@ -22,7 +22,7 @@ import (
 	"github.com/knadh/koanf/v2"
 	yamlv3 "go.yaml.in/yaml/v3"
 
-	"github.com/edgereel/edgereel/internal/util/yamledit"
+	"github.com/edgereel/edgereel/internal/yamledit"
 	"github.com/edgereel/edgereel/storage"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/edgereel/edgereel/internal/testkit/reference"
+	"github.com/edgereel/edgereel/testkit/reference"
 )
 
 var update = flag.Bool("update", false, "write docs/reference/node-yaml.md anew")

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/edgereel/edgereel/internal/testkit/released"
 	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/testkit/released"
 )
 
 // releasedKeys are all keys of v0.1.0, none with its default. Keys of a
@@ -81,7 +81,6 @@ import (
 	"encoding/json"
 	"os"
 
-	"github.com/edgereel/edgereel/node/config"
 )
 
 func main() {

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/casino/pam"
+	"github.com/edgereel/edgereel/node/seamless/pam"
 )
 
 // SeamlessWallet tells a voter how to call the wallet server of an operator that keeps its

@@ -11,8 +11,7 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/token"
-	"github.com/edgereel/edgereel/node/internal/security/clientaddr"
-	"github.com/edgereel/edgereel/node/internal/security/traffic"
+	"github.com/edgereel/edgereel/node/gateway/traffic"
 	"github.com/edgereel/edgereel/node/router"
 )
 
@@ -133,7 +132,7 @@ func (g *Gateway) authorize() connect.ServerInterceptor {
 			if !ok {
 				c = &caller{err: token.ErrMissing}
 			}
-			a := &admission{ServerStream: stream, caller: c, procedure: procedure, gateway: g, address: clientaddr.From(ctx)}
+			a := &admission{ServerStream: stream, caller: c, procedure: procedure, gateway: g, address: traffic.From(ctx)}
 			return next(context.WithValue(ctx, admissionKey{}, a), spec, a)
 		}
 	}

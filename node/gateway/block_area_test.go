@@ -8,11 +8,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/cluster/placement"
-	"github.com/edgereel/edgereel/internal/testkit/oneshard"
+	"github.com/edgereel/edgereel/node/brands"
 	"github.com/edgereel/edgereel/node/gateway"
-	"github.com/edgereel/edgereel/node/internal/casino/brands"
 	"github.com/edgereel/edgereel/node/leader"
+	"github.com/edgereel/edgereel/node/shards/placement"
+	"github.com/edgereel/edgereel/testkit/oneshard"
 	"github.com/edgereel/edgereel/wallet"
 )
 

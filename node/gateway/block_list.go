@@ -10,9 +10,9 @@ import (
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/api/playerid"
 	"github.com/edgereel/edgereel/consensus"
-	"github.com/edgereel/edgereel/internal/casino/playerid"
-	"github.com/edgereel/edgereel/internal/util/wait"
+	"github.com/edgereel/edgereel/internal/wait"
 	"github.com/edgereel/edgereel/node/router"
 )
 

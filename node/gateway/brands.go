@@ -11,8 +11,8 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/token"
-	"github.com/edgereel/edgereel/internal/cluster/shardsettings"
-	"github.com/edgereel/edgereel/node/internal/casino/brands"
+	"github.com/edgereel/edgereel/node/brands"
+	"github.com/edgereel/edgereel/node/shards/shardsettings"
 	"github.com/edgereel/edgereel/wallet"
 )
 

@@ -3,8 +3,8 @@ package gateway_test
 import (
 	"context"
 
+	"github.com/edgereel/edgereel/node/brands"
 	"github.com/edgereel/edgereel/node/gateway"
-	"github.com/edgereel/edgereel/node/internal/casino/brands"
 	"github.com/edgereel/edgereel/node/registry"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/internal/casino/playerid"
+	"github.com/edgereel/edgereel/api/playerid"
 )
 
 // CheckPlayers reads each shard's part of the directory once for the whole request.

@@ -30,15 +30,14 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
+	"github.com/edgereel/edgereel/api/signing"
 	"github.com/edgereel/edgereel/api/token"
-	"github.com/edgereel/edgereel/internal/casino/signing"
+	"github.com/edgereel/edgereel/node/brands"
 	"github.com/edgereel/edgereel/node/config"
-	"github.com/edgereel/edgereel/node/internal/casino/brands"
-	"github.com/edgereel/edgereel/node/internal/casino/pots"
-	"github.com/edgereel/edgereel/node/internal/cluster/profiling"
-	"github.com/edgereel/edgereel/node/internal/cluster/spans"
+	"github.com/edgereel/edgereel/node/jackpots"
 	"github.com/edgereel/edgereel/node/leader"
 	"github.com/edgereel/edgereel/node/router"
+	"github.com/edgereel/edgereel/node/telemetry/spans"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -100,7 +99,7 @@ type Config struct {
 	// Brands holds the profiles of operators. It may be nil.
 	Brands *brands.Store
 	// Pots serves jackpots. It may be nil.
-	Pots *pots.Service
+	Pots *jackpots.Service
 	// Games lists the games that this node offers.
 	Games func() []Game
 	// PinnedGame describes one version of a game. It is required if Brands is set.
@@ -215,7 +214,7 @@ func (g *Gateway) serve() *connect.Server {
 	edgereelv1connect.RegisterRoundLinkServiceHandler(server, launches{g})
 	edgereelv1connect.RegisterLobbyServiceHandler(server, &lobby{g})
 	edgereelv1connect.RegisterTrafficServiceHandler(server, trafficBlocks{g})
-	edgereelv1connect.RegisterProfilingServiceHandler(server, profiling.Service{})
+	edgereelv1connect.RegisterProfilingServiceHandler(server, Service{})
 	if g.cfg.Telemetry != nil {
 		edgereelv1connect.RegisterTelemetryServiceHandler(server, g.cfg.Telemetry)
 	}

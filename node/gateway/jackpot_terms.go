@@ -7,10 +7,10 @@ import (
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/internal/casino/gamerules"
-	"github.com/edgereel/edgereel/internal/casino/jackpot"
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/wallet"
+	"github.com/edgereel/edgereel/wallet/jackpot"
+	"github.com/edgereel/edgereel/web/gamerules"
 )
 
 // rtpDecimals is the precision of the built-in games' RTPs.

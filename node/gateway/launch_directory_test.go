@@ -6,10 +6,10 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/token"
-	"github.com/edgereel/edgereel/internal/testkit/oneshard"
+	"github.com/edgereel/edgereel/node/brands"
 	"github.com/edgereel/edgereel/node/gateway"
-	"github.com/edgereel/edgereel/node/internal/casino/brands"
 	"github.com/edgereel/edgereel/node/leader"
+	"github.com/edgereel/edgereel/testkit/oneshard"
 )
 
 // The gateway's replica of the directory gets the player's first wallet, and nothing after that.

@@ -11,11 +11,10 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/api/token"
-	"github.com/edgereel/edgereel/internal/util/connlimit"
 	"github.com/edgereel/edgereel/node/config"
-	"github.com/edgereel/edgereel/node/internal/security/clientaddr"
-	"github.com/edgereel/edgereel/node/internal/security/traffic"
+	"github.com/edgereel/edgereel/node/gateway/traffic"
 	"github.com/edgereel/edgereel/transport"
+	"github.com/edgereel/edgereel/transport/connlimit"
 )
 
 // limits holds the gateway's protection from abuse and overload.
@@ -30,7 +29,7 @@ type limits struct {
 type limitSettings struct {
 	config.Traffic
 
-	proxies clientaddr.Proxies
+	proxies traffic.Proxies
 }
 
 func (g *Gateway) startLimits() {
@@ -84,14 +83,14 @@ func (g *Gateway) limitError(r *traffic.Refusal) error {
 func (g *Gateway) withClientAddress(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		addr := g.limits.settings.Load().proxies.Client(r)
-		next.ServeHTTP(w, r.WithContext(clientaddr.With(r.Context(), addr)))
+		next.ServeHTTP(w, r.WithContext(traffic.With(r.Context(), addr)))
 	})
 }
 
 // verifyLimited verifies a token. If the client's address has failed too often, it returns a
 // *traffic.Refusal instead.
 func (g *Gateway) verifyLimited(ctx context.Context, text string) (claims token.Claims, err error) {
-	refusal := g.limits.rates.Authenticate(clientaddr.From(ctx), text, func() bool {
+	refusal := g.limits.rates.Authenticate(traffic.From(ctx), text, func() bool {
 		claims, err = g.cfg.Keys.Verify(text)
 		// These two errors are about authentic tokens and are not the client's fault.
 		return err == nil || errors.Is(err, token.ErrExpired) || errors.Is(err, token.ErrNotYetValid)

@@ -8,7 +8,7 @@ import (
 	"github.com/edgereel/edgereel/node/gateway"
 )
 
-// See TestLong_RecoveryTestsFindMutants in package chaos/mutants.
+// See TestLong_RecoveryTestsFindMutants in package chaos/sim/mutants.
 func init() {
 	if on := gateway.Mutants()[os.Getenv("CHAOS_MUTANT")]; on != nil {
 		*on = true

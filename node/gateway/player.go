@@ -6,10 +6,10 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/gamelogic"
-	"github.com/edgereel/edgereel/internal/util/connlimit"
-	"github.com/edgereel/edgereel/node/internal/casino/brands"
+	"github.com/edgereel/edgereel/node/brands"
 	"github.com/edgereel/edgereel/node/leader"
 	"github.com/edgereel/edgereel/storage/blobs"
+	"github.com/edgereel/edgereel/transport/connlimit"
 	"github.com/edgereel/edgereel/wallet"
 )
 

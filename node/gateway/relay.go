@@ -9,8 +9,8 @@ import (
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/node/internal/mesh/relay"
 	"github.com/edgereel/edgereel/node/leader"
+	"github.com/edgereel/edgereel/node/mesh/relay"
 )
 
 // forwardedPaths maps the [leader.ProcedureOf] of each [api.Forwarded] procedure's request to

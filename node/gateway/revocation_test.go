@@ -13,8 +13,8 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/api/token"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/gateway"
+	"github.com/edgereel/edgereel/testkit/tier"
 )
 
 // revocable is a key set whose tokens can be revoked, with streams that never end.

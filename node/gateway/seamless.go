@@ -7,8 +7,8 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/token"
-	"github.com/edgereel/edgereel/internal/casino/outboxlist"
-	"github.com/edgereel/edgereel/internal/casino/pam"
+	"github.com/edgereel/edgereel/node/seamless/outboxlist"
+	"github.com/edgereel/edgereel/node/seamless/pam"
 )
 
 // checkCasinoToken requires a valid token from a seamless operator, and none from any other.

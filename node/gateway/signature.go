@@ -15,8 +15,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edgereel/edgereel/api"
+	"github.com/edgereel/edgereel/api/signing"
 	"github.com/edgereel/edgereel/api/token"
-	"github.com/edgereel/edgereel/internal/casino/signing"
 )
 
 // signatureEnd separates the signature from the request body in Credentials.SignedRequest.

@@ -19,7 +19,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
-	"github.com/edgereel/edgereel/internal/casino/signing"
+	"github.com/edgereel/edgereel/api/signing"
 	"github.com/edgereel/edgereel/node/gateway"
 )
 

@@ -11,8 +11,8 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/token"
-	"github.com/edgereel/edgereel/node/internal/cluster/spans"
-	"github.com/edgereel/edgereel/node/internal/security/clientaddr"
+	"github.com/edgereel/edgereel/node/gateway/traffic"
+	"github.com/edgereel/edgereel/node/telemetry/spans"
 	"github.com/edgereel/edgereel/transport/play"
 )
 
@@ -94,7 +94,7 @@ func (s *Streams) Serve(ctx context.Context, r *play.Request) (play.Status, []by
 	}
 	ctx, span := s.tracer.Start(r.Trace.In(ctx), spans.Gateway, trace.WithSpanKind(trace.SpanKindServer))
 	defer span.End()
-	ctx = clientaddr.With(ctx, clientaddr.OfPeer(r.Peer))
+	ctx = traffic.With(ctx, traffic.OfPeer(r.Peer))
 	ctx = context.WithValue(ctx, callerKey{}, held.now(ctx, s.g))
 	body, err := api.ServeFrame(ctx, s.g.server, r.Method, r.Body, r.Out)
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/node/internal/mesh/relay"
+	"github.com/edgereel/edgereel/node/mesh/relay"
 )
 
 // These limits keep relayed streams from using up the mesh calls that voters need for each other.

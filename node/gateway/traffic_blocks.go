@@ -4,7 +4,7 @@ import (
 	"context"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/node/internal/security/traffic"
+	"github.com/edgereel/edgereel/node/gateway/traffic"
 )
 
 // trafficBlocks implements TrafficService.

@@ -4,7 +4,7 @@ import (
 	"cmp"
 
 	"github.com/edgereel/edgereel/api/token"
-	"github.com/edgereel/edgereel/internal/util/person"
+	"github.com/edgereel/edgereel/internal/person"
 	"github.com/edgereel/edgereel/wallet"
 )
 

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/consensus"
-	"github.com/edgereel/edgereel/internal/casino/pam"
 	"github.com/edgereel/edgereel/node/rounds"
+	"github.com/edgereel/edgereel/node/seamless/pam"
 	"github.com/edgereel/edgereel/wallet"
 )
 

@@ -23,12 +23,12 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/consensus"
-	"github.com/edgereel/edgereel/internal/casino/pam"
-	"github.com/edgereel/edgereel/internal/casino/sandbox"
-	"github.com/edgereel/edgereel/internal/testkit/oneshard"
 	"github.com/edgereel/edgereel/node/config"
-	"github.com/edgereel/edgereel/node/internal/casino/wallets"
 	"github.com/edgereel/edgereel/node/leader"
+	"github.com/edgereel/edgereel/node/seamless"
+	"github.com/edgereel/edgereel/node/seamless/pam"
+	"github.com/edgereel/edgereel/node/seamless/sandbox"
+	"github.com/edgereel/edgereel/testkit/oneshard"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -47,7 +47,7 @@ type casinoBench struct {
 	players   byte
 	walletLog bytes.Buffer
 	group     faultyGroup
-	link      *wallets.Link
+	link      *seamless.Link
 	spans     tracetest.SpanRecorder
 	// setPromoTypes reloads the wallet's settings.
 	setPromoTypes func(bool)
@@ -105,7 +105,7 @@ func withCasino(t *testing.T, test func(*testing.T, *casinoBench)) {
 		t.Fatal(err)
 	}
 	synctest.Test(t, func(t *testing.T) {
-		set := &wallets.Set{Transport: sandbox.InProcess{Handler: c}, Metrics: noCasinoMetrics{}, Now: time.Now, Log: slog.New(slog.NewTextHandler(&c.walletLog, nil))}
+		set := &seamless.Set{Transport: sandbox.InProcess{Handler: c}, Metrics: noCasinoMetrics{}, Now: time.Now, Log: slog.New(slog.NewTextHandler(&c.walletLog, nil))}
 		set.Tracer = sdktrace.NewTracerProvider(sdktrace.WithSampler(sdktrace.ParentBased(sdktrace.NeverSample())), sdktrace.WithSpanProcessor(&c.spans)).Tracer("test")
 		c.setPromoTypes = func(on bool) {
 			set.Configure([]config.SeamlessWallet{{Operator: "nova", URL: "https://casino.invalid", KeyFile: keyFile, MaxPending: casinoMaxPending, PromoTypes: on}})

@@ -4,8 +4,8 @@ import (
 	"testing"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/internal/testkit/oneshard"
 	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/testkit/oneshard"
 )
 
 // TestBlockWallet: the tokens of a blocked player end with his sessions; what he was

@@ -7,7 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/node/internal/casino/brands"
+	"github.com/edgereel/edgereel/node/brands"
 	"github.com/edgereel/edgereel/wallet"
 )
 

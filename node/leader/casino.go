@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/consensus"
-	"github.com/edgereel/edgereel/internal/casino/pam"
+	"github.com/edgereel/edgereel/node/seamless/pam"
 	"github.com/edgereel/edgereel/wallet"
 )
 

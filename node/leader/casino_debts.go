@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"github.com/edgereel/edgereel/internal/casino/pam"
+	"github.com/edgereel/edgereel/node/seamless/pam"
 	"github.com/edgereel/edgereel/wallet"
 )
 

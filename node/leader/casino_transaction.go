@@ -9,9 +9,9 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/internal/casino/amounts"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/wallet"
+	"github.com/edgereel/edgereel/wallet/amounts"
 )
 
 // This file looks up the ids that a seamless wallet's casino was sent. The ledger has no index of them,

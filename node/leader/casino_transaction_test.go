@@ -9,8 +9,8 @@ import (
 	"time"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/internal/casino/pam"
 	"github.com/edgereel/edgereel/node/leader"
+	"github.com/edgereel/edgereel/node/seamless/pam"
 	"github.com/edgereel/edgereel/storage"
 )
 

@@ -8,7 +8,7 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/consensus"
-	"github.com/edgereel/edgereel/node/internal/mesh/forward"
+	"github.com/edgereel/edgereel/node/mesh/meshcall"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -72,7 +72,7 @@ func APIError(err error) error {
 			return code.WaitErrorf(wait, "the shard could not prepare the request")
 		}
 		err := code.WaitErrorf(wait, "the shard did not answer: %w", reason(group))
-		return &forward.Refusal{Err: err, Leader: group.Leader}
+		return &meshcall.Refusal{Err: err, Leader: group.Leader}
 	}
 	// Package api reports any other error with an unknown effect and hides its text
 	// from the caller.
@@ -87,7 +87,7 @@ func reason(e *consensus.Error) error {
 }
 
 // Leader returns the leader that an error redirects to, or "".
-func Leader(err error) string { return forward.Leader(err) }
+func Leader(err error) string { return meshcall.Leader(err) }
 
 func effect(e wallet.Effect) edgereelv1.Effect {
 	switch e {

@@ -8,7 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/internal/casino/playerid"
+	"github.com/edgereel/edgereel/api/playerid"
 	"github.com/edgereel/edgereel/wallet"
 )
 

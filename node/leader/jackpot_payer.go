@@ -7,9 +7,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/casino/jackpot"
-	pause "github.com/edgereel/edgereel/internal/util/wait"
+	pause "github.com/edgereel/edgereel/internal/wait"
 	"github.com/edgereel/edgereel/wallet"
+	"github.com/edgereel/edgereel/wallet/jackpot"
 )
 
 const (

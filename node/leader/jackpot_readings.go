@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	pause "github.com/edgereel/edgereel/internal/util/wait"
+	pause "github.com/edgereel/edgereel/internal/wait"
 	"github.com/edgereel/edgereel/wallet"
 )
 

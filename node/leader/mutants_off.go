@@ -4,7 +4,7 @@ package leader
 
 import "github.com/edgereel/edgereel/wallet"
 
-// These flags guard deliberate bugs, which a normal build compiles out. See package chaos/mutants.
+// These flags guard deliberate bugs, which a normal build compiles out. See package chaos/sim/mutants.
 const (
 	mutantEarlyBet        = false
 	mutantPlayAfterCancel = false

@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"sync"
 
-	"github.com/edgereel/edgereel/internal/casino/jackpot"
 	"github.com/edgereel/edgereel/wallet"
+	"github.com/edgereel/edgereel/wallet/jackpot"
 )
 
 // See mutants_off.go. These variables are set before the first node is created.

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/internal/casino/outboxlist"
-	pause "github.com/edgereel/edgereel/internal/util/wait"
+	pause "github.com/edgereel/edgereel/internal/wait"
+	"github.com/edgereel/edgereel/node/seamless/outboxlist"
 	"github.com/edgereel/edgereel/wallet"
 )
 

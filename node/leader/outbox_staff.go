@@ -7,7 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/internal/casino/outboxlist"
+	"github.com/edgereel/edgereel/node/seamless/outboxlist"
 	"github.com/edgereel/edgereel/wallet"
 )
 

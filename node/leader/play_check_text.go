@@ -7,8 +7,8 @@ import (
 	"time"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/internal/casino/moneytext"
 	"github.com/edgereel/edgereel/wallet"
+	"github.com/edgereel/edgereel/wallet/moneytext"
 )
 
 // The sentences of a PlayCheck are written here, so that the console, the command and a brand's own

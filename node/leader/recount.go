@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/casino/amounts"
 	"github.com/edgereel/edgereel/wallet"
+	"github.com/edgereel/edgereel/wallet/amounts"
 )
 
 // recountTimeout bounds the journal reads of one recount.

@@ -10,9 +10,9 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/consensus"
-	"github.com/edgereel/edgereel/internal/casino/jackpot"
-	"github.com/edgereel/edgereel/node/internal/cluster/spans"
+	"github.com/edgereel/edgereel/node/telemetry/spans"
 	"github.com/edgereel/edgereel/wallet"
+	"github.com/edgereel/edgereel/wallet/jackpot"
 )
 
 // position returns a result's position in the ledger.

@@ -10,7 +10,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 	"google.golang.org/protobuf/types/known/emptypb"
 
-	"github.com/edgereel/edgereel/internal/casino/pam"
+	"github.com/edgereel/edgereel/node/seamless/pam"
 	"github.com/edgereel/edgereel/wallet"
 )
 

@@ -11,7 +11,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/gamelogic"
-	"github.com/edgereel/edgereel/node/internal/cluster/spans"
+	"github.com/edgereel/edgereel/node/telemetry/spans"
 	"github.com/edgereel/edgereel/wallet"
 )
 

@@ -11,10 +11,10 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/internal/casino/amounts"
-	"github.com/edgereel/edgereel/internal/casino/jackpot"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/wallet"
+	"github.com/edgereel/edgereel/wallet/amounts"
+	"github.com/edgereel/edgereel/wallet/jackpot"
 )
 
 // getStatement returns one page of a wallet's operations. It starts at the wallet's

@@ -10,7 +10,7 @@ import (
 	"google.golang.org/protobuf/types/known/emptypb"
 
 	"github.com/edgereel/edgereel/consensus"
-	pause "github.com/edgereel/edgereel/internal/util/wait"
+	pause "github.com/edgereel/edgereel/internal/wait"
 	"github.com/edgereel/edgereel/wallet"
 )
 

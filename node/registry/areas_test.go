@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/edgereel/edgereel/internal/cluster/placement"
+	"github.com/edgereel/edgereel/node/shards/placement"
 	"github.com/edgereel/edgereel/wallet"
 )
 

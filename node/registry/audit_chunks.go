@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/edgereel/edgereel/internal/util/zstdblock"
+	"github.com/edgereel/edgereel/internal/zstdblock"
 )
 
 // chunkEvents is part of the snapshot format.

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/util/zstdblock"
+	"github.com/edgereel/edgereel/internal/zstdblock"
 )
 
 // signIns returns the events of the staff of 500 brands, who get a token for each shift.

@@ -1,7 +1,7 @@
 package registry
 
 import (
-	"github.com/edgereel/edgereel/internal/cluster/capacity"
+	"github.com/edgereel/edgereel/node/telemetry/capacity"
 	"github.com/edgereel/edgereel/wallet"
 )
 

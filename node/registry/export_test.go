@@ -1,6 +1,6 @@
 package registry
 
-import "github.com/edgereel/edgereel/internal/util/person"
+import "github.com/edgereel/edgereel/internal/person"
 
 // What tests of the package look at alone.
 var (

@@ -9,9 +9,9 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/internal/util/stall"
-	"github.com/edgereel/edgereel/internal/util/wait"
-	"github.com/edgereel/edgereel/node/internal/mesh/meshcall"
+	"github.com/edgereel/edgereel/internal/stall"
+	"github.com/edgereel/edgereel/internal/wait"
+	"github.com/edgereel/edgereel/node/mesh/meshcall"
 )
 
 var errTooLarge = errors.New("a node of v0.7.0 or older cannot follow a registry of this size; upgrade the nodes that `edgereel cluster status` shows with such a version")

@@ -2,9 +2,9 @@
 
 package registry
 
-import "github.com/edgereel/edgereel/internal/casino/jackpot"
+import "github.com/edgereel/edgereel/wallet/jackpot"
 
-// These flags guard deliberate bugs, which a normal build compiles out. See package chaos/mutants.
+// These flags guard deliberate bugs, which a normal build compiles out. See package chaos/sim/mutants.
 const (
 	mutantPaidTwice        = false
 	mutantLostContribution = false

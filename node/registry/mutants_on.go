@@ -5,7 +5,7 @@ package registry
 import (
 	"sync/atomic"
 
-	"github.com/edgereel/edgereel/internal/casino/jackpot"
+	"github.com/edgereel/edgereel/wallet/jackpot"
 )
 
 // See mutants_off.go. These variables are set before the first node is created.

@@ -8,8 +8,8 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/edgereel/edgereel/internal/casino/jackpot"
 	"github.com/edgereel/edgereel/wallet"
+	"github.com/edgereel/edgereel/wallet/jackpot"
 )
 
 // docVersion is the format version of encoded results. Snapshots use it too while the

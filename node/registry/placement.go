@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/edgereel/edgereel/gamelogic"
-	"github.com/edgereel/edgereel/internal/cluster/placement"
+	"github.com/edgereel/edgereel/node/shards/placement"
 	"github.com/edgereel/edgereel/wallet"
 )
 

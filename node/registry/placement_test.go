@@ -5,7 +5,7 @@ import (
 	"reflect"
 	"testing"
 
-	"github.com/edgereel/edgereel/internal/cluster/placement"
+	"github.com/edgereel/edgereel/node/shards/placement"
 )
 
 func TestPlace_SlotsAreGivenOnce(t *testing.T) {

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/edgereel/edgereel/internal/casino/jackpot"
 	"github.com/edgereel/edgereel/wallet"
+	"github.com/edgereel/edgereel/wallet/jackpot"
 )
 
 // Pots is the registry's record of jackpots. It changes every few seconds, so it has a sequence

@@ -7,8 +7,8 @@ import (
 	"time"
 	"unicode"
 
-	"github.com/edgereel/edgereel/internal/util/person"
-	"github.com/edgereel/edgereel/internal/util/wait"
+	"github.com/edgereel/edgereel/internal/person"
+	"github.com/edgereel/edgereel/internal/wait"
 )
 
 // The behaviour of Apply is versioned as "rules". New rules take effect only when

@@ -17,9 +17,9 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/consensus"
-	"github.com/edgereel/edgereel/internal/util/person"
-	"github.com/edgereel/edgereel/internal/util/wait"
-	"github.com/edgereel/edgereel/node/internal/mesh/meshcall"
+	"github.com/edgereel/edgereel/internal/person"
+	"github.com/edgereel/edgereel/internal/wait"
+	"github.com/edgereel/edgereel/node/mesh/meshcall"
 	"github.com/edgereel/edgereel/transport"
 	"github.com/edgereel/edgereel/wallet"
 )

@@ -8,7 +8,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/edgereel/edgereel/internal/cluster/placement"
+	"github.com/edgereel/edgereel/node/shards/placement"
 	"github.com/edgereel/edgereel/wallet"
 )
 

@@ -10,9 +10,9 @@ import (
 
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/gamelogic/meter"
-	"github.com/edgereel/edgereel/internal/cluster/shardsettings"
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/node/rounds"
+	"github.com/edgereel/edgereel/node/shards/shardsettings"
 	"github.com/edgereel/edgereel/wallet"
 )
 

@@ -10,10 +10,10 @@ import (
 
 	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/gamelogic/table"
-	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/node/releases"
 	"github.com/edgereel/edgereel/node/rounds"
 	"github.com/edgereel/edgereel/storage/blobs"
+	"github.com/edgereel/edgereel/testkit/poll"
 	"github.com/edgereel/edgereel/wallet"
 )
 

@@ -8,9 +8,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/storage/blobs"
+	"github.com/edgereel/edgereel/testkit/poll"
 )
 
 // TestService_DailyCheck: a file that changed stops its game, whether it came

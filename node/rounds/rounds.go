@@ -16,8 +16,8 @@ import (
 
 	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/gamelogic/meter"
-	"github.com/edgereel/edgereel/internal/casino/jackpot"
 	"github.com/edgereel/edgereel/wallet"
+	"github.com/edgereel/edgereel/wallet/jackpot"
 )
 
 // Modules looks up loaded games by digest. Game returns nil if the game is not loaded

@@ -6,9 +6,9 @@ import (
 	"testing"
 
 	"github.com/edgereel/edgereel/gamelogic"
-	"github.com/edgereel/edgereel/internal/testkit/samplesettings"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/rounds"
+	"github.com/edgereel/edgereel/testkit/samplesettings"
+	"github.com/edgereel/edgereel/testkit/tier"
 	"github.com/edgereel/edgereel/wallet"
 )
 

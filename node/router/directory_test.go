@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/edgereel/edgereel/api"
-	"github.com/edgereel/edgereel/internal/cluster/placement"
+	"github.com/edgereel/edgereel/node/shards/placement"
 	"github.com/edgereel/edgereel/wallet"
 )
 

@@ -10,7 +10,7 @@ import (
 	"github.com/edgereel/edgereel/node/leader"
 )
 
-// These flags guard deliberate bugs, which a normal build compiles out. See package chaos/mutants.
+// These flags guard deliberate bugs, which a normal build compiles out. See package chaos/sim/mutants.
 const (
 	mutantDoubleSettlement = false
 	mutantStaleRead        = false

@@ -25,9 +25,9 @@ import (
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/internal/util/wait"
-	"github.com/edgereel/edgereel/node/internal/mesh/forward"
+	"github.com/edgereel/edgereel/internal/wait"
 	"github.com/edgereel/edgereel/node/leader"
+	"github.com/edgereel/edgereel/node/mesh/meshcall"
 	"github.com/edgereel/edgereel/transport"
 )
 
@@ -208,7 +208,7 @@ func (r *Router) Call(ctx context.Context, shard Shard, procedure string, call l
 				call = mutantAnew(call)
 			}
 		}
-		hint = forward.Leader(err)
+		hint = meshcall.Leader(err)
 		if hint == node {
 			hint = ""
 		}
@@ -293,8 +293,8 @@ func (r *Router) forward(ctx context.Context, node string, shard Shard, procedur
 		Procedure: procedure, Principal: call.Principal, Shard: shard.ID, UnlessDecided: call.UnlessDecided, SlotMap: r.cfg.Slots.checksum,
 		Credentials: call.Credentials,
 	}
-	err := forward.Call(ctx, r.cfg.Mesh, node, Method, head, call.Request, res)
-	if forward.Answered(err) {
+	err := meshcall.Call(ctx, r.cfg.Mesh, node, Method, head, call.Request, res)
+	if meshcall.Answered(err) {
 		return err
 	}
 	if failed, ok := errors.AsType[*transport.CallError](err); ok && failed.NotExecuted() {

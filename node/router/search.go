@@ -6,7 +6,7 @@ import (
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/node/internal/mesh/forward"
+	"github.com/edgereel/edgereel/node/mesh/meshcall"
 )
 
 // search finds a shard's leader for one call on a node without a replica. It makes
@@ -81,7 +81,7 @@ func (r *Router) candidates(shard Shard, hint string, last finding, s *search) [
 // calls. A node counts as the leader if it either served the call or rejected it
 // definitively.
 func (r *Router) heard(shard uint32, node string, err error, s *search) {
-	s.named = forward.Leader(err)
+	s.named = meshcall.Leader(err)
 	detail := api.DetailOf(err)
 	switch code := detail.GetCode(); {
 	case err == nil, detail.GetEffect() == edgereelv1.Effect_EFFECT_NOT_APPLIED, s.named == node && !api.Transient(code):

@@ -8,9 +8,9 @@ import (
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/node/internal/cluster/spans"
-	"github.com/edgereel/edgereel/node/internal/mesh/forward"
 	"github.com/edgereel/edgereel/node/leader"
+	"github.com/edgereel/edgereel/node/mesh/meshcall"
+	"github.com/edgereel/edgereel/node/telemetry/spans"
 )
 
 // unreachable returns the error for an attempt that definitely had no effect.
@@ -52,7 +52,7 @@ func (r *Router) ServeThrough(ctx context.Context, body []byte, authorize Author
 		spans.SetError(ctx, err)
 		return res, err
 	}
-	return forward.Server{NewRequest: NewRequest, Answer: answer}.Serve(ctx, body)
+	return meshcall.Server{NewRequest: NewRequest, Answer: answer}.Serve(ctx, body)
 }
 
 func (r *Router) answer(ctx context.Context, head *edgereelv1.Forwarded, req proto.Message, authorize Authorizer) (proto.Message, error) {
@@ -83,7 +83,7 @@ func (r *Router) answer(ctx context.Context, head *edgereelv1.Forwarded, req pro
 func (r *Router) otherShards(leads string) error {
 	const text = "the node that was asked and node %s differ in the shards of their node.yaml"
 	if leads != r.cfg.Node {
-		return &forward.Refusal{Err: api.Refuse("not_leader", text, r.cfg.Node), Leader: leads}
+		return &meshcall.Refusal{Err: api.Refuse("not_leader", text, r.cfg.Node), Leader: leads}
 	}
 	return api.Refuse("not_here", text, r.cfg.Node)
 }

@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/edgereel/edgereel/internal/cluster/provision"
+	"github.com/edgereel/edgereel/node/trust/provision"
 )
 
 // The capacity table ends at 36 shards. An added shard takes as many slots as a founding one.

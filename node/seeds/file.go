@@ -10,7 +10,7 @@ import (
 	"io"
 	"slices"
 
-	"github.com/edgereel/edgereel/internal/util/secretfile"
+	"github.com/edgereel/edgereel/internal/secretfile"
 )
 
 // fileVersion is the format version of the three key files.

@@ -3,7 +3,7 @@ package telemetry
 import (
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/edgereel/edgereel/internal/cluster/capacity"
+	"github.com/edgereel/edgereel/node/telemetry/capacity"
 )
 
 // capacityMetrics describe the limits that fill up over time.

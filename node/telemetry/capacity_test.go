@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/cluster/capacity"
 	"github.com/edgereel/edgereel/node/telemetry"
+	"github.com/edgereel/edgereel/node/telemetry/capacity"
 )
 
 func metricsText(t *testing.T, tel *telemetry.Telemetry) string {

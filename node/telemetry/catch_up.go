@@ -4,7 +4,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/internal/cluster/health"
+	"github.com/edgereel/edgereel/node/shards/health"
 )
 
 // catchUpMetrics have series only on a shard's leader, and only while a voter lags.

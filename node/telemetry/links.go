@@ -7,7 +7,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/internal/cluster/health"
+	"github.com/edgereel/edgereel/node/shards/health"
 )
 
 // linkMetrics have a series for each connected node.

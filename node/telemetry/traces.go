@@ -18,7 +18,7 @@ import (
 	sdktrace "go.opentelemetry.io/otel/sdk/trace"
 	"golang.org/x/time/rate"
 
-	"github.com/edgereel/edgereel/internal/util/stall"
+	"github.com/edgereel/edgereel/internal/stall"
 )
 
 // exportWarningInterval limits the warnings about a failing collector.

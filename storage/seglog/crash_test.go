@@ -12,9 +12,9 @@ import (
 	"github.com/hashicorp/raft"
 	"pgregory.net/rapid"
 
-	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/storage/internal/disk"
 	"github.com/edgereel/edgereel/storage/memfs"
+	"github.com/edgereel/edgereel/testkit/tier"
 )
 
 // world is what all groups hold: entries by index, as strings.

@@ -14,9 +14,9 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/storage/internal/disk"
 	"github.com/edgereel/edgereel/storage/memfs"
+	"github.com/edgereel/edgereel/testkit/tier"
 )
 
 func entries(from, to, term uint64) []*raft.Log {

@@ -8,8 +8,8 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/edgereel/edgereel/internal/testkit/raftlog"
 	"github.com/edgereel/edgereel/storage/memfs"
+	"github.com/edgereel/edgereel/testkit/raftlog"
 )
 
 // patient returns when its writes are durable: a group of one voter commits

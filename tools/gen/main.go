@@ -85,7 +85,7 @@ func run(root string, check bool) error {
 	}
 	// This plugin imports package api, so it needs the code that was just generated.
 	clear(want)
-	if err := runPlugin(root, files, want, "run", "./internal/web/openapi/gen"); err != nil {
+	if err := runPlugin(root, files, want, "run", "./api/openapi/gen"); err != nil {
 		return fmt.Errorf("generate the OpenAPI document: %w", err)
 	}
 	return finish(root, want, nil)

@@ -2,7 +2,7 @@
 //
 //	tools/simdet.sh sim --stack shards --seed 7 --virtual 10m
 //	tools/simdet.sh same -stack shards -seeds 3 -virtual 10m
-//	go test -overlay "$(tools/simdet.sh overlay)" ./chaos/shardsim
+//	go test -overlay "$(tools/simdet.sh overlay)" ./chaos/sim/shardsim
 //
 // It builds edgereel-chaos with a patched standard library (see edits.go), in which a
 // testing/synctest bubble on one CPU is deterministic. The patches are applied to

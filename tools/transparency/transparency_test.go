@@ -1,5 +1,5 @@
 // Package transparency checks Edgereel's proofs with the libraries of transparency.dev. It
-// imports nothing of Edgereel, and follows docs/reference/proofs.md. TestProof_Golden in chaos/verify
+// imports nothing of Edgereel, and follows docs/reference/proofs.md. TestProof_Golden in audit/verify
 // keeps the files equal to what a node produces.
 package transparency
 
@@ -20,7 +20,7 @@ import (
 
 func read(t *testing.T, name string) []byte {
 	t.Helper()
-	text, err := os.ReadFile("../../chaos/verify/testdata/proofs/" + name)
+	text, err := os.ReadFile("../../audit/verify/testdata/proofs/" + name)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,9 +12,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/util/connlimit"
 	"github.com/edgereel/edgereel/transport"
-	"github.com/edgereel/edgereel/transport/opened"
+	"github.com/edgereel/edgereel/transport/connlimit"
+	"github.com/edgereel/edgereel/transport/internal/opened"
 )
 
 // Codes a connection or stream is closed with.

@@ -10,8 +10,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/util/connlimit"
 	"github.com/edgereel/edgereel/transport"
+	"github.com/edgereel/edgereel/transport/connlimit"
 )
 
 // byteStream carries the frames: a stream of QUIC or of WebTransport.

@@ -12,7 +12,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/edgereel/edgereel/transport/opened"
+	"github.com/edgereel/edgereel/transport/internal/opened"
 )
 
 // Config configures a Transport.

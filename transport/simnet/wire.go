@@ -2,14 +2,12 @@ package simnet
 
 import (
 	"time"
-
-	"github.com/edgereel/edgereel/internal/util/linkqueue"
 )
 
 // wire is the state of one direction between two hosts.
 type wire struct {
 	sentBytes uint64
-	queue     linkqueue.Queue
+	queue     Queue
 	// dropping says whether packets are lost until burstEnd.
 	dropping bool
 	burstEnd time.Time
@@ -34,7 +32,7 @@ func (n *Network) SentBytes(from, to string) uint64 {
 
 // carry decides whether and when a packet arrives. lost and jitter are random numbers in [0, 1).
 func (w *wire) carry(path Path, now time.Time, size int, lost, jitter float64) (due time.Time, arrives bool) {
-	w.sentBytes += uint64(size + linkqueue.HeaderBytes)
+	w.sentBytes += uint64(size + HeaderBytes)
 	if path.LossBurst == 0 || !now.Before(w.burstEnd) {
 		w.dropping, w.burstEnd = lost < path.Loss, now.Add(path.LossBurst)
 	}

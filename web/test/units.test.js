@@ -365,7 +365,7 @@ test("CSV keeps text as text and amounts exact", async () => {
   ]) {
     assert.equal(toCSV(columns, [{ id, minor, exponent }]), `"Id","Amount"\r\n${line}\r\n`);
   }
-  const shared = JSON.parse(readFileSync("../internal/util/csvtext/testdata/cells.json", "utf8"));
+  const shared = JSON.parse(readFileSync("../internal/csvtext/testdata/cells.json", "utf8"));
   for (const [id, want] of Object.entries(shared)) {
     assert.equal(toCSV(columns.slice(0, 1), [{ id }]), `"Id"\r\n"${want.replaceAll('"', '""')}"\r\n`);
   }
@@ -383,7 +383,7 @@ test("a console link carries any id, and no id is mistaken for a credential", as
 
 test("the English file has the client's sentences", async () => {
   const { sentences } = await load("play/texts");
-  assert.deepEqual(JSON.parse(readFileSync("../internal/casino/languages/en.json")).errors, sentences());
+  assert.deepEqual(JSON.parse(readFileSync("languages/en.json")).errors, sentences());
 });
 
 test("each text comes from the first file that has it, with that file's plural rules", async (context) => {

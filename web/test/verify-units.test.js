@@ -1,4 +1,4 @@
-// The vectors are forgeries of real rounds, with the Go verifier's verdicts. chaos/verify/fair_test.go writes them.
+// The vectors are forgeries of real rounds, with the Go verifier's verdicts. audit/verify/fair_test.go writes them.
 
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
@@ -62,7 +62,7 @@ async function problemOf(page) {
 }
 
 test("the page accepts the rounds that the Go verifier accepts, and no others", async () => {
-  const lines = readFileSync("../chaos/verify/testdata/proofs/vectors.jsonl", "utf8").trim().split("\n");
+  const lines = readFileSync("../audit/verify/testdata/proofs/vectors.jsonl", "utf8").trim().split("\n");
   const [honest, wrong] = [{}, []];
   for (const { sample, change, verdict, page } of lines.map((line) => JSON.parse(line))) {
     honest[sample] ??= page;
@@ -79,7 +79,7 @@ test("the page accepts the rounds that the Go verifier accepts, and no others", 
 
 test("draws digests that were withheld are looked up and compared", async () => {
   const { withDigests } = await load("play/verify");
-  const lines = readFileSync("../chaos/verify/testdata/proofs/vectors.jsonl", "utf8").trim().split("\n");
+  const lines = readFileSync("../audit/verify/testdata/proofs/vectors.jsonl", "utf8").trim().split("\n");
   const { page } = lines.map((line) => JSON.parse(line)).find(({ sample }) => sample === "steps");
   const numbers = Object.keys(page).flatMap((name) => (name.endsWith(".betStep") && page[name] ? [page[name]] : []));
   const full = numbers.sort((a, b) => a - b).map((number) => stepOf(page, number));

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/edgereel/edgereel/chaos/history"
+	"github.com/edgereel/edgereel/audit/history"
 )
 
 func TestCount_FindsPlantedLies(t *testing.T) {

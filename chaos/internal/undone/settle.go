@@ -9,8 +9,8 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/token"
 	"github.com/edgereel/edgereel/client"
-	"github.com/edgereel/edgereel/internal/casino/pam"
-	"github.com/edgereel/edgereel/internal/casino/sandbox"
+	"github.com/edgereel/edgereel/node/seamless/pam"
+	"github.com/edgereel/edgereel/node/seamless/sandbox"
 )
 
 // SettleBets has two of a seamless brand's staff end the bets that a restore left in doubt. They

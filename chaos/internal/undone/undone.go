@@ -6,10 +6,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/edgereel/edgereel/chaos/history"
-	"github.com/edgereel/edgereel/internal/backup/restore"
-	"github.com/edgereel/edgereel/internal/casino/sandbox"
-	"github.com/edgereel/edgereel/internal/chaos/testcasino"
+	"github.com/edgereel/edgereel/audit/history"
+	"github.com/edgereel/edgereel/chaos/testcasino"
+	"github.com/edgereel/edgereel/node/backup/restore"
+	"github.com/edgereel/edgereel/node/seamless/sandbox"
 )
 
 // survivorLag is how far a healthy voter, or an upload, may be behind.

@@ -4,11 +4,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/edgereel/edgereel/chaos/history"
-	"github.com/edgereel/edgereel/internal/backup/restore"
-	"github.com/edgereel/edgereel/internal/casino/pam"
-	"github.com/edgereel/edgereel/internal/casino/sandbox"
-	"github.com/edgereel/edgereel/internal/chaos/testcasino"
+	"github.com/edgereel/edgereel/audit/history"
+	"github.com/edgereel/edgereel/chaos/testcasino"
+	"github.com/edgereel/edgereel/node/backup/restore"
+	"github.com/edgereel/edgereel/node/seamless/pam"
+	"github.com/edgereel/edgereel/node/seamless/sandbox"
 )
 
 // Shard 2 died at second 100, and is restored up to sequence 50. It was at risk from second 94.

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/testkit/binaries"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/testkit/binaries"
+	"github.com/edgereel/edgereel/testkit/tier"
 )
 
 // shorten lowers the sizes of the guide's longest commands.

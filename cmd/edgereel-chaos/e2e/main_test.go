@@ -3,7 +3,7 @@ package e2e
 import (
 	"testing"
 
-	"github.com/edgereel/edgereel/internal/testkit/binaries"
+	"github.com/edgereel/edgereel/testkit/binaries"
 )
 
 // root is the top of the clone.

@@ -8,10 +8,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/edgereel/edgereel/audit/history"
 	"github.com/edgereel/edgereel/chaos/experiment"
-	"github.com/edgereel/edgereel/chaos/history"
-	"github.com/edgereel/edgereel/internal/testkit/inputs"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/testkit/inputs"
+	"github.com/edgereel/edgereel/testkit/tier"
 )
 
 // smallRegionKill has no latency objectives, because they depend on the machine. It

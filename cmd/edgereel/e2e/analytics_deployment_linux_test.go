@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/edgereel/edgereel/internal/analytics/settings"
+	"github.com/edgereel/edgereel/analytics/settings"
 )
 
 const revenueIsReported = "edgereel report revenue --by game | grep comet-spins"

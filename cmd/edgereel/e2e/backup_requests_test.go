@@ -10,20 +10,20 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/edgereel/edgereel/internal/backup"
-	"github.com/edgereel/edgereel/internal/backup/target"
-	"github.com/edgereel/edgereel/internal/testkit/s3test"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
-	"github.com/edgereel/edgereel/internal/util/wait"
+	"github.com/edgereel/edgereel/internal/wait"
+	"github.com/edgereel/edgereel/node/backup"
 	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/storage/objectstore/target"
+	"github.com/edgereel/edgereel/testkit/servers"
+	"github.com/edgereel/edgereel/testkit/tier"
 )
 
 // TestLong_BackupRequests measures a default cluster's requests to a real S3 server, and logs
 // the time at risk. TestRequests of package shipper covers longer periods and six voters.
 func TestLong_BackupRequests(t *testing.T) {
 	tier.Long(t)
-	server, key := s3test.Start(t), filepath.Join(t.TempDir(), "key.txt")
-	proxy := s3test.NewProxy(t, server)
+	server, key := servers.Start(t), filepath.Join(t.TempDir(), "key.txt")
+	proxy := servers.NewProxy(t, server)
 	recipient, err := backup.NewIdentity(key)
 	if err != nil {
 		t.Fatal(err)

@@ -9,11 +9,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/backup"
-	"github.com/edgereel/edgereel/internal/testkit/poll"
-	"github.com/edgereel/edgereel/internal/testkit/released"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
-	"github.com/edgereel/edgereel/internal/util/objectstore"
+	"github.com/edgereel/edgereel/node/backup"
+	"github.com/edgereel/edgereel/storage/objectstore"
+	"github.com/edgereel/edgereel/testkit/poll"
+	"github.com/edgereel/edgereel/testkit/released"
+	"github.com/edgereel/edgereel/testkit/tier"
 )
 
 // One backup continues through a partial upgrade, a rollback, an upgrade and the activation.

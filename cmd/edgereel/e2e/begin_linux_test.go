@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/testkit/poll"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/testkit/poll"
+	"github.com/edgereel/edgereel/testkit/tier"
 )
 
 var (

@@ -7,10 +7,10 @@ import (
 	"runtime"
 	"testing"
 
-	benchmarks "github.com/edgereel/edgereel/cmd/edgereel/internal/bench"
-	"github.com/edgereel/edgereel/cmd/edgereel/internal/benchsuite"
-	"github.com/edgereel/edgereel/internal/testkit/released"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
+	benchmarks "github.com/edgereel/edgereel/cmd/internal/bench"
+	"github.com/edgereel/edgereel/cmd/internal/bench/benchsuite"
+	"github.com/edgereel/edgereel/testkit/released"
+	"github.com/edgereel/edgereel/testkit/tier"
 )
 
 func TestBench_Suite(t *testing.T) {

@@ -9,8 +9,8 @@ import (
 	"runtime"
 	"testing"
 
-	"github.com/edgereel/edgereel/internal/testkit/servers"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/testkit/servers"
+	"github.com/edgereel/edgereel/testkit/tier"
 )
 
 // bench runs a benchmark for a moment: what it judges, it judges itself, and

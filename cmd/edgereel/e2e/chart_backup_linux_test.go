@@ -9,9 +9,9 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/edgereel/edgereel/internal/cluster/provision"
-	"github.com/edgereel/edgereel/internal/testkit/s3test"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/node/trust/provision"
+	"github.com/edgereel/edgereel/testkit/servers"
+	"github.com/edgereel/edgereel/testkit/tier"
 )
 
 const helmWithBackup = helmTemplate + "--values backup.yaml "
@@ -73,7 +73,7 @@ func (k kube) testBackup(t *testing.T) {
 // The CronJob's command line tests a backup in S3, and doctor reports the result.
 func TestLong_ChartDrill(t *testing.T) {
 	tier.Long(t)
-	k, target := newKube(t), s3test.Start(t)
+	k, target := newKube(t), servers.Start(t)
 	k.path = filepath.Dir(program(t)) + ":" + k.path
 	port, err := provision.FreePorts(6)
 	if err != nil {

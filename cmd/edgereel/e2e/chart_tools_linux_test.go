@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/testkit/inputs"
+	"github.com/edgereel/edgereel/testkit/inputs"
 )
 
 // kube is a home for the tools of Kubernetes, in which they know no cluster but the test's.

@@ -8,7 +8,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
-	"github.com/edgereel/edgereel/internal/cluster/provision"
+	"github.com/edgereel/edgereel/node/trust/provision"
 )
 
 const (

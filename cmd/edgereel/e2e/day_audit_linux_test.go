@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 
 	"github.com/edgereel/edgereel/client"
-	"github.com/edgereel/edgereel/internal/testkit/released"
+	"github.com/edgereel/edgereel/testkit/released"
 )
 
 func (d *day) finalAudit() {

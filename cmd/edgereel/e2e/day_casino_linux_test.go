@@ -14,8 +14,8 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/edgereel/edgereel/internal/casino/pam"
-	"github.com/edgereel/edgereel/internal/chaos/testcasino"
+	"github.com/edgereel/edgereel/chaos/testcasino"
+	"github.com/edgereel/edgereel/node/seamless/pam"
 )
 
 // dayCasino is the seamless brand's own wallet server. Only the test's goroutine uses the

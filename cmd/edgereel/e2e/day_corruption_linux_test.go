@@ -16,7 +16,7 @@ import (
 	"time"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/internal/proofs/watch"
+	"github.com/edgereel/edgereel/audit/watch"
 )
 
 // dataFileKind is one kind of file in a data directory.

@@ -11,9 +11,9 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
-	"github.com/edgereel/edgereel/internal/testkit/s3test"
-	"github.com/edgereel/edgereel/internal/util/wait"
+	"github.com/edgereel/edgereel/internal/wait"
 	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/testkit/servers"
 )
 
 const (
@@ -29,7 +29,7 @@ func (d *day) enableBackup() {
 	target := config.Target{URL: d.t.TempDir()}
 	d.backupFlags = []string{"--identity", "backup.key"}
 	if d.script.s3 {
-		target = s3test.Start(d.t)
+		target = servers.Start(d.t)
 		d.backupFlags = append(d.backupFlags, "--endpoint", target.Endpoint, "--credentials-file", target.CredentialsFile)
 	}
 	d.backupFlags = append(d.backupFlags, "--target", target.URL)

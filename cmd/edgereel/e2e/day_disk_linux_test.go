@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/testkit/inputs"
+	"github.com/edgereel/edgereel/testkit/inputs"
 )
 
 // These variables pass the two binaries to the test process inside the mount namespace.

@@ -6,8 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/edgereel/edgereel/internal/casino/reconcile"
-	"github.com/edgereel/edgereel/internal/casino/sandbox"
+	"github.com/edgereel/edgereel/node/seamless/reconcile"
+	"github.com/edgereel/edgereel/node/seamless/sandbox"
 )
 
 // reconcileExport has the brand's staff compare the casino's file, in which one row names the wrong

@@ -7,7 +7,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/gamelogic"
-	"github.com/edgereel/edgereel/internal/testkit/unitgame"
+	"github.com/edgereel/edgereel/testkit/unitgame"
 )
 
 // playOddStakes releases a game with a unit stake, and leaves a fraction in each wallet that plays it.

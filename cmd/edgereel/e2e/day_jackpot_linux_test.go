@@ -8,11 +8,11 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/edgereel/edgereel/analytics/sqlstore"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
-	"github.com/edgereel/edgereel/internal/analytics/sqlstore"
-	"github.com/edgereel/edgereel/internal/casino/pam"
-	"github.com/edgereel/edgereel/internal/casino/sandbox"
+	"github.com/edgereel/edgereel/node/seamless/pam"
+	"github.com/edgereel/edgereel/node/seamless/sandbox"
 )
 
 // The day's players contribute to "steady" through every fault, and never win it. Every round of

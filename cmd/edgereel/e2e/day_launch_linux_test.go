@@ -11,7 +11,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
-	"github.com/edgereel/edgereel/internal/web/frontend"
+	"github.com/edgereel/edgereel/web/frontend"
 )
 
 const dayGamesSetting = "browser: {games_url: 'https://*.games.example'}\n"

@@ -7,9 +7,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/chaos/continents"
-	"github.com/edgereel/edgereel/internal/util/linkqueue"
-	"github.com/edgereel/edgereel/internal/util/wait"
+	"github.com/edgereel/edgereel/internal/wait"
+	"github.com/edgereel/edgereel/transport/simnet"
+	"github.com/edgereel/edgereel/transport/simnet/continents"
 )
 
 // dayContinents maps the day's regions to those of the profile. The edge is beside us-east.
@@ -21,7 +21,7 @@ type dayNetwork struct {
 	mu sync.Mutex
 	// continentOf is keyed by a node's listen address, from which the node also sends.
 	continentOf map[string]int
-	queues      [3][3]linkqueue.Queue
+	queues      [3][3]simnet.Queue
 	carried     int
 }
 

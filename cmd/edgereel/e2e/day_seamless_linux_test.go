@@ -8,9 +8,9 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/chaos/testcasino"
 	"github.com/edgereel/edgereel/client"
-	"github.com/edgereel/edgereel/internal/casino/pam"
-	"github.com/edgereel/edgereel/internal/chaos/testcasino"
+	"github.com/edgereel/edgereel/node/seamless/pam"
 	"github.com/edgereel/edgereel/wallet"
 )
 

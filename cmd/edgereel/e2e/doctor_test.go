@@ -18,15 +18,14 @@ import (
 	"time"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/api/faults"
-	"github.com/edgereel/edgereel/chaos/hooks"
-	"github.com/edgereel/edgereel/internal/cluster/keystore"
-	"github.com/edgereel/edgereel/internal/cluster/provision"
-	"github.com/edgereel/edgereel/internal/testkit/binaries"
-	"github.com/edgereel/edgereel/internal/testkit/poll"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
-	"github.com/edgereel/edgereel/internal/util/secretfile"
+	"github.com/edgereel/edgereel/chaos/faults"
+	"github.com/edgereel/edgereel/internal/secretfile"
 	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/node/trust/keystore"
+	"github.com/edgereel/edgereel/node/trust/provision"
+	"github.com/edgereel/edgereel/testkit/binaries"
+	"github.com/edgereel/edgereel/testkit/poll"
+	"github.com/edgereel/edgereel/testkit/tier"
 )
 
 // TestLong_Doctor gives each of twenty real clusters one fault. The doctor has to name it
@@ -118,7 +117,7 @@ func (h *hosts) inject(node string, f faults.Fault) {
 	h.must(err)
 	keys, err := keystore.Open(&cfg, time.Now, nil)
 	h.must(err)
-	caller := hooks.Caller{HTTP: &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}}
+	caller := faults.Caller{HTTP: &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}}
 	caller.Token, err = keys.Issuer().Operator("test", []string{faults.Role}, time.Hour)
 	h.must(err)
 	heal, err := caller.Hold(h.t.Context(), []string{cfg.Addresses.Admin}, f)

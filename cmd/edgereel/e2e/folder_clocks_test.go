@@ -9,13 +9,13 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
-	"github.com/edgereel/edgereel/internal/backup/restore"
-	"github.com/edgereel/edgereel/internal/cluster/provision"
-	"github.com/edgereel/edgereel/internal/testkit/nodes"
-	"github.com/edgereel/edgereel/internal/testkit/released"
 	"github.com/edgereel/edgereel/node"
+	"github.com/edgereel/edgereel/node/backup/restore"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/gateway"
+	"github.com/edgereel/edgereel/node/trust/provision"
+	"github.com/edgereel/edgereel/testkit/nodes"
+	"github.com/edgereel/edgereel/testkit/released"
 )
 
 // programWithClock builds the latest release's binary with a clock that setClocksBehind controls.

@@ -12,8 +12,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/internal/testkit/released"
-	"github.com/edgereel/edgereel/internal/testkit/unitgame"
+	"github.com/edgereel/edgereel/testkit/released"
+	"github.com/edgereel/edgereel/testkit/unitgame"
 )
 
 // featureCalls leave the state that v0.3.0 to v0.8.0 introduced in a cluster, except for areas.

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/backup/lineage"
-	"github.com/edgereel/edgereel/internal/testkit/poll"
+	"github.com/edgereel/edgereel/node/backup/lineage"
+	"github.com/edgereel/edgereel/testkit/poll"
 )
 
 // lineageRow is one cluster in the lineage of `backup list`.

@@ -14,7 +14,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
-	"github.com/edgereel/edgereel/internal/testkit/poll"
+	"github.com/edgereel/edgereel/testkit/poll"
 )
 
 // sandboxDir holds the books of a dev cluster's seamless casino.

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/edgereel/edgereel/internal/testkit/released"
+	"github.com/edgereel/edgereel/testkit/released"
 )
 
 // storedData is the directory with the backup, archives and sinks that a release wrote. The

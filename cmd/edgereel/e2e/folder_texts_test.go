@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/edgereel/edgereel/internal/testkit/unitgame"
+	"github.com/edgereel/edgereel/testkit/unitgame"
 )
 
 // These mark the stored texts: every text of the language file, and the rules of each revision.

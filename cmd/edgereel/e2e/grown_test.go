@@ -11,8 +11,8 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/edgereel/edgereel/internal/testkit/tier"
-	"github.com/edgereel/edgereel/internal/util/stamp"
+	"github.com/edgereel/edgereel/internal/stamp"
+	"github.com/edgereel/edgereel/testkit/tier"
 )
 
 // grownCluster adds a voter and an edge to a cluster. The returned function runs a command

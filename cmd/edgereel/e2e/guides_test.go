@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/testkit/poll"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/testkit/poll"
+	"github.com/edgereel/edgereel/testkit/tier"
 )
 
 // TestGuideCommands follows docs/studio/tutorial.md in each language, with the replacements from

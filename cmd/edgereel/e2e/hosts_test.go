@@ -13,9 +13,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/cluster/provision"
-	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/node/trust/provision"
+	"github.com/edgereel/edgereel/testkit/poll"
 )
 
 // hosts is a cluster as the manual makes it: by init, and by join tokens.

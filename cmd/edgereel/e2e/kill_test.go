@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/edgereel/edgereel/chaos/history"
+	"github.com/edgereel/edgereel/audit/history"
 )
 
 // A region dies while three players play. Nobody does anything; play ends with

@@ -12,9 +12,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/testkit/poll"
-	"github.com/edgereel/edgereel/internal/testkit/s3test"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/testkit/poll"
+	"github.com/edgereel/edgereel/testkit/servers"
+	"github.com/edgereel/edgereel/testkit/tier"
 )
 
 const kubeTimeout = 6 * time.Minute
@@ -86,7 +86,7 @@ func newKubeCluster(t *testing.T) *kubeCluster {
 	in(t, ".", "cp", "-r", "testdata/kubernetes/.", c.tools.home)
 	c.api.startAddons(t, c.tools)
 
-	target := s3test.Start(t)
+	target := servers.Start(t)
 	endpoint, err := url.Parse(target.Endpoint)
 	c.must(err)
 	s3 := serveToPods(t, "9000", httputil.NewSingleHostReverseProxy(endpoint))

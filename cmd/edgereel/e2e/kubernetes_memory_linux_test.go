@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/client"
-	"github.com/edgereel/edgereel/internal/util/wait"
+	"github.com/edgereel/edgereel/internal/wait"
 )
 
 // defaultEdgePlayers is what docs/reference/traffic.md promises for the chart's default memory.

@@ -19,9 +19,9 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/edgereel/edgereel/internal/testkit/inputs"
-	"github.com/edgereel/edgereel/internal/testkit/released"
-	"github.com/edgereel/edgereel/internal/util/wait"
+	"github.com/edgereel/edgereel/internal/wait"
+	"github.com/edgereel/edgereel/testkit/inputs"
+	"github.com/edgereel/edgereel/testkit/released"
 )
 
 const (
@@ -52,7 +52,7 @@ func rerunWithTestNode(t *testing.T) {
 	dir := t.TempDir()
 	build := func(source, name, version string) {
 		in(t, source, "env", "CGO_ENABLED=0", "go", "build", "-trimpath", "-buildvcs=false", "-o", filepath.Join(dir, name, "edgereel"),
-			"-ldflags=-w -X github.com/edgereel/edgereel/internal/util/stamp.Release="+version, "./cmd/edgereel")
+			"-ldflags=-w -X github.com/edgereel/edgereel/internal/stamp.Release="+version, "./cmd/edgereel")
 	}
 	build(released.Latest().Source(t), "old", released.Latest().Version)
 	build(filepath.Dir(deployFolder), "new", programRelease)

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/edgereel/edgereel/chaos/history"
-	"github.com/edgereel/edgereel/internal/testkit/poll"
+	"github.com/edgereel/edgereel/audit/history"
+	"github.com/edgereel/edgereel/testkit/poll"
 )
 
 // measure makes a change, sees three players go on, and logs how long their steps took

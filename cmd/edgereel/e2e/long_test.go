@@ -16,8 +16,8 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"github.com/edgereel/edgereel/chaos/history"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/audit/history"
+	"github.com/edgereel/edgereel/testkit/tier"
 )
 
 const (

@@ -9,9 +9,9 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/edgereel/edgereel/internal/testkit/binaries"
-	"github.com/edgereel/edgereel/internal/testkit/inputs"
-	"github.com/edgereel/edgereel/internal/util/child"
+	"github.com/edgereel/edgereel/internal/child"
+	"github.com/edgereel/edgereel/testkit/binaries"
+	"github.com/edgereel/edgereel/testkit/inputs"
 )
 
 const programRelease = binaries.Release

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// TestProgram_WithoutMutants looks for the seeded faults of chaos/mutants in
+// TestProgram_WithoutMutants looks for the seeded faults of chaos/sim/mutants in
 // the ordinary program: neither a switch nor what one would call may be there.
 func TestProgram_WithoutMutants(t *testing.T) {
 	binary, err := os.ReadFile(program(t))

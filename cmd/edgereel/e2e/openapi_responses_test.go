@@ -13,8 +13,8 @@ import (
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/internal/testkit/openapitest"
-	"github.com/edgereel/edgereel/internal/testkit/poll"
+	"github.com/edgereel/edgereel/testkit/openapitest"
+	"github.com/edgereel/edgereel/testkit/poll"
 )
 
 // jsonReply holds the fields that tests read from an error or a launch response.

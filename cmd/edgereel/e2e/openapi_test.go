@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/gamelogic/record"
-	"github.com/edgereel/edgereel/internal/testkit/poll"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/testkit/poll"
+	"github.com/edgereel/edgereel/testkit/tier"
 )
 
 func TestLongOpenAPI_GeneratedClientPlaysARound(t *testing.T) {

@@ -13,8 +13,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/edgereel/edgereel/internal/testkit/inputs"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/testkit/inputs"
+	"github.com/edgereel/edgereel/testkit/tier"
 )
 
 // packing is a repository with our deploy folder, our docs and a program that is built at once.
@@ -30,7 +30,7 @@ func packing(t *testing.T) (dir string) {
 	}
 	dir = t.TempDir()
 	root := filepath.Join("..", "..", "..")
-	for _, name := range []string{"deploy", "docs", "internal/util/stamp"} {
+	for _, name := range []string{"deploy", "docs", "internal/stamp"} {
 		if err := os.CopyFS(filepath.Join(dir, name), os.DirFS(filepath.Join(root, name))); err != nil {
 			t.Fatal(err)
 		}

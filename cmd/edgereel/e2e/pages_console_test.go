@@ -11,8 +11,8 @@ import (
 
 	_ "modernc.org/sqlite" // registers the driver
 
-	"github.com/edgereel/edgereel/internal/testkit/inputs"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/testkit/inputs"
+	"github.com/edgereel/edgereel/testkit/tier"
 )
 
 // consoleTokens issues tokens, and returns the environment that passes them to a page test.

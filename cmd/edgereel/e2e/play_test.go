@@ -16,8 +16,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/edgereel/edgereel/chaos/history"
-	"github.com/edgereel/edgereel/internal/testkit/poll"
+	"github.com/edgereel/edgereel/audit/history"
+	"github.com/edgereel/edgereel/testkit/poll"
 )
 
 // playing is an `edgereel play` that runs, and its history so far.

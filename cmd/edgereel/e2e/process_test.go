@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/testkit/poll"
-	"github.com/edgereel/edgereel/internal/util/child"
+	"github.com/edgereel/edgereel/internal/child"
+	"github.com/edgereel/edgereel/testkit/poll"
 )
 
 // commandLimit is how long one command line may take. The check of a pushed game yields the

@@ -17,9 +17,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/cluster/provision"
-	"github.com/edgereel/edgereel/internal/testkit/poll"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/node/trust/provision"
+	"github.com/edgereel/edgereel/testkit/poll"
+	"github.com/edgereel/edgereel/testkit/tier"
 )
 
 // A real Prometheus watches real nodes by the files of deploy. It is silent about a healthy

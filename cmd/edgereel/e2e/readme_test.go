@@ -16,10 +16,10 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
-	"github.com/edgereel/edgereel/internal/cluster/provision"
-	"github.com/edgereel/edgereel/internal/testkit/inputs"
-	"github.com/edgereel/edgereel/internal/testkit/poll"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/node/trust/provision"
+	"github.com/edgereel/edgereel/testkit/inputs"
+	"github.com/edgereel/edgereel/testkit/poll"
+	"github.com/edgereel/edgereel/testkit/tier"
 )
 
 // The commands a reader is told to type are run as they stand there. Markers on

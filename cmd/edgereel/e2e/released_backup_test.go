@@ -7,9 +7,9 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/edgereel/edgereel/internal/cluster/provision"
-	"github.com/edgereel/edgereel/internal/testkit/released"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/node/trust/provision"
+	"github.com/edgereel/edgereel/testkit/released"
+	"github.com/edgereel/edgereel/testkit/tier"
 )
 
 // TestReleased_Backup restores each release's backup as the release left it.

@@ -10,8 +10,8 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/edgereel/edgereel/internal/testkit/released"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/testkit/released"
+	"github.com/edgereel/edgereel/testkit/tier"
 )
 
 // TestReleased_ProgramsAfterUpgrade upgrades and activates a cluster of the latest release, and then uses

@@ -20,12 +20,12 @@ import (
 	"google.golang.org/protobuf/testing/protocmp"
 	_ "modernc.org/sqlite"
 
+	"github.com/edgereel/edgereel/analytics/sqlstore"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/internal/analytics/sqlstore"
-	"github.com/edgereel/edgereel/internal/testkit/poll"
-	"github.com/edgereel/edgereel/internal/testkit/released"
-	"github.com/edgereel/edgereel/internal/testkit/servers"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/testkit/poll"
+	"github.com/edgereel/edgereel/testkit/released"
+	"github.com/edgereel/edgereel/testkit/servers"
+	"github.com/edgereel/edgereel/testkit/tier"
 )
 
 // releasedTables are the tables that docs/reference/report-schema.md offers to other programs.

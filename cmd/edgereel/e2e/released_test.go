@@ -7,8 +7,8 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/edgereel/edgereel/internal/testkit/released"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/testkit/released"
+	"github.com/edgereel/edgereel/testkit/tier"
 )
 
 // moving are fields that follow elections and load, and those that another build of a

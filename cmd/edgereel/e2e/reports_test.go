@@ -16,9 +16,9 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
-	"github.com/edgereel/edgereel/internal/testkit/poll"
-	"github.com/edgereel/edgereel/internal/testkit/servers"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/testkit/poll"
+	"github.com/edgereel/edgereel/testkit/servers"
+	"github.com/edgereel/edgereel/testkit/tier"
 )
 
 // reportedPlay is the part of `play --json` that the reports must reproduce.

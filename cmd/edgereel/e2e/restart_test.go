@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"github.com/edgereel/edgereel/client"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/testkit/tier"
 )
 
 // walletView is what `wallet show --json` says of a wallet and not of the

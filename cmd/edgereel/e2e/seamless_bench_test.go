@@ -5,8 +5,8 @@ package e2e
 import (
 	"testing"
 
-	benchmarks "github.com/edgereel/edgereel/cmd/edgereel/internal/bench"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
+	benchmarks "github.com/edgereel/edgereel/cmd/internal/bench"
+	"github.com/edgereel/edgereel/testkit/tier"
 )
 
 func TestLong_BenchSeamless(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/client"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/testkit/tier"
 )
 
 func TestJoinTokens(t *testing.T) {

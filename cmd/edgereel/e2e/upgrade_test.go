@@ -10,11 +10,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/edgereel/edgereel/internal/testkit/poll"
-	"github.com/edgereel/edgereel/internal/testkit/released"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/seeds"
+	"github.com/edgereel/edgereel/testkit/poll"
+	"github.com/edgereel/edgereel/testkit/released"
+	"github.com/edgereel/edgereel/testkit/tier"
 	"github.com/edgereel/edgereel/wallet"
 )
 

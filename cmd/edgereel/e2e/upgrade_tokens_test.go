@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/api/token"
-	"github.com/edgereel/edgereel/internal/testkit/released"
-	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/seeds"
+	"github.com/edgereel/edgereel/testkit/released"
+	"github.com/edgereel/edgereel/testkit/tier"
 )
 
 // TestLong_UpgradeNewTokens shows new tokens to v0.3.0, which must refuse those whose limits it

@@ -9,8 +9,8 @@ import (
 	"slices"
 
 	"github.com/edgereel/edgereel/api/token"
-	"github.com/edgereel/edgereel/internal/util/devname"
-	"github.com/edgereel/edgereel/internal/util/durable"
+	"github.com/edgereel/edgereel/internal/devname"
+	"github.com/edgereel/edgereel/internal/durable"
 )
 
 // choices records how the default cluster came about. All terminals share that default, so

@@ -17,7 +17,7 @@ import (
 	"strings"
 
 	"github.com/edgereel/edgereel/client"
-	"github.com/edgereel/edgereel/internal/util/durable"
+	"github.com/edgereel/edgereel/internal/durable"
 )
 
 // Schema is the version of the file format.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"github.com/edgereel/edgereel/internal/util/timetext"
+	"github.com/edgereel/edgereel/internal/timetext"
 )
 
 // Durations makes every duration flag accept what [timetext.Duration] does, such as 30d.

@@ -14,8 +14,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
-	"github.com/edgereel/edgereel/internal/testkit/poll"
 	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/testkit/poll"
 )
 
 // slowDisk is the tickets of a log whose disk a test moves by hand.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/edgereel/edgereel/internal/util/wait"
+	"github.com/edgereel/edgereel/internal/wait"
 )
 
 // The library pauses for a random tenth to a fifth of the timeout between a response

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"math"
 
-	"github.com/edgereel/edgereel/internal/util/wasmread"
+	"github.com/edgereel/edgereel/gamelogic/wasmread"
 )
 
 var errMalformed = errors.New("the binary is malformed")

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/edgereel/edgereel/gamelogic"
-	"github.com/edgereel/edgereel/internal/util/roundscript"
+	"github.com/edgereel/edgereel/gamelogic/roundscript"
 )
 
 // maxVariants limits the states that are followed for one place. Steps that lead to the same state at

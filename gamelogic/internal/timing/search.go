@@ -11,7 +11,7 @@ import (
 	"slices"
 
 	"github.com/edgereel/edgereel/gamelogic"
-	"github.com/edgereel/edgereel/internal/util/roundscript"
+	"github.com/edgereel/edgereel/gamelogic/roundscript"
 )
 
 const (

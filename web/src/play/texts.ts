@@ -2,8 +2,8 @@
 
 import type { Failure } from "@edgereel/client";
 import { type ExplainOptions, english, explain, type Sentences } from "@edgereel/client/page";
-import { page as englishPage } from "../../../internal/casino/languages/en.json";
-import { errors as indonesianErrors, page as indonesianPage } from "../../../internal/casino/languages/id.json";
+import { page as englishPage } from "../../languages/en.json";
+import { errors as indonesianErrors, page as indonesianPage } from "../../languages/id.json";
 
 export type TextKey = keyof typeof englishPage;
 

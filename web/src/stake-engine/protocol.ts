@@ -3,7 +3,7 @@
 import type { Failure, Game, GameRules, Result } from "@edgereel/client";
 import { type Currency, fractionsPerMinor, needsRelaunch, stakesOf } from "@edgereel/client/page";
 
-/** What internal/web/stakeengine writes into the page. Nodes also run this adapter on the pages of earlier releases. */
+/** What web/stakeengine writes into the page. Nodes also run this adapter on the pages of earlier releases. */
 export interface Settings {
   /** The path of the studio's own index.html. */
   readonly page: string;

@@ -1,0 +1,10 @@
+package analytics_test
+
+import (
+	"os"
+	"testing"
+
+	"github.com/edgereel/edgereel/testkit/tier"
+)
+
+func TestMain(m *testing.M) { os.Exit(tier.InMemory(m).Run()) }

@@ -1,0 +1,49 @@
+package doctor_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/edgereel/edgereel/testkit/loopback"
+	"github.com/edgereel/edgereel/testkit/tier"
+)
+
+// A pause of the followers' disks makes a command resend its request, whose response is then
+// marked as a repeat.
+func TestCommands_DoNotCallTheirOwnRetryOld(t *testing.T) {
+	tier.CI(t)
+	loopback.Simulate(t, func(t *testing.T) {
+		c := startCluster(t, threeRegions)
+		c.want(0, "", "cluster activate") // free rounds need a newer ledger version
+		common := " --reason test " + c.wallets[0]
+		tests := []struct{ command, first, second string }{
+			{"wallet deposit --amount 100 --transaction new", "new is in the ledger: the amount is 1.00 EUR, and the balance is ", "new was in the ledger already"},
+			{
+				"wallet free-rounds grant --id new --rounds 3 --stake 100 --game harbor-lines --expires " + time.Now().AddDate(0, 1, 0).Format(time.DateOnly),
+				"3 rounds granted (wallets: 1 now, 0 earlier", "0 now, 1 earlier",
+			},
+		}
+		for _, test := range tests {
+			c.faults.Store("paused us-1", true)
+			c.faults.Store("paused ap-1", true)
+			time.AfterFunc(time.Second, c.faults.Clear)
+			c.want(0, test.first, test.command+common)
+		}
+		<-time.After(5 * time.Second) // the cluster recovers, so that one attempt is enough
+		for _, test := range tests {
+			c.want(0, test.second, test.command+common)
+			c.want(0, `"repeat":true`, test.command+common+" --json")
+		}
+		// A second run that has to resend cannot tell which run took effect, and must say so.
+		for _, test := range tests {
+			for _, from := range threeRegions {
+				for _, to := range threeRegions {
+					c.faults.Store("cut "+c.address(from)+" "+c.address(to), true)
+				}
+			}
+			time.AfterFunc(5*time.Second, c.faults.Clear)
+			<-time.After(time.Second)
+			c.want(0, "an earlier run may", test.command+common)
+		}
+	})
+}

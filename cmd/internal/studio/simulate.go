@@ -1,0 +1,117 @@
+package studio
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+
+	"github.com/edgereel/edgereel/cmd/internal/cputime"
+	"github.com/edgereel/edgereel/gamelogic/breakdown"
+	"github.com/edgereel/edgereel/gamelogic/proof"
+)
+
+// Simulate holds the flags of `edgereel studio simulate`.
+type Simulate struct {
+	Module string `arg:"" help:"The module." placeholder:"M.wasm" type:"existingfile"`
+	Mode   string `help:"The bet mode." required:""`
+	Rounds Count  `help:"Number of rounds, such as 50000 or 1e8." default:"1e6"`
+	Seed   uint64 `help:"The same seed gives the same rounds on any machine." default:"1"`
+	Stake  int64  `help:"Stake in minor units; default is the smallest with whole wins." placeholder:"MINOR"`
+	Resume string `help:"Save progress to this file, and resume from it if it exists." placeholder:"FILE" type:"path" name:"checkpoint" aliases:"resume"`
+	JSON   bool   `help:"Print JSON, see docs/cli-json.md."`
+}
+
+// SimulateReport is what --json prints.
+type SimulateReport struct {
+	Schema       int     `json:"schema"`
+	ModuleDigest string  `json:"module_digest"`
+	Mode         string  `json:"mode"`
+	StakeMinor   int64   `json:"stake_minor"`
+	Seed         uint64  `json:"seed"`
+	Rounds       uint64  `json:"rounds"`
+	RTP          float64 `json:"rtp"` // won / cost of all rounds
+	// RTPCI99: 99% confidence interval of the RTP; reliable only if the run included
+	// the large wins.
+	RTPCI99            [2]float64 `json:"rtp_ci99"`
+	HitFrequency       float64    `json:"hit_frequency"`         // share of rounds that pay
+	SD                 float64    `json:"sd"`                    // standard deviation of a round's win per unit of cost
+	MaxWinX            float64    `json:"max_win_x"`             // largest observed win, per unit of cost
+	FeatureFrequency   float64    `json:"feature_frequency"`     // share of rounds of more than one step, apart from a table's collect
+	FuelMax            int64      `json:"fuel_max"`              // most fuel used by one step
+	RoundsPerCPUSecond float64    `json:"rounds_per_cpu_second"` // speed of this run; all other figures are the same on any machine
+	OutcomeDigest      string     `json:"outcome_digest"`        // SHA-256 of the simulation's parameters and every round in order
+	RepeatLargest      string     `json:"repeat_largest"`        // the command that plays the round with the largest win
+	// Breakdown: the RTP by feature, and by symbol and count.
+	Breakdown *breakdown.Parts `json:"breakdown"`
+}
+
+// Help is shown by --help.
+func (*Simulate) Help() string {
+	return `Plays random rounds on all cores, with the same code as real play and the
+module's declared strategy. The module runs locally and does not need to be
+approved. It prints a command that repeats the round with the largest win, or a
+round that fails. Two tables break the RTP down by feature, and by symbol and
+count.
+
+Examples:
+  edgereel studio simulate game.wasm --mode base
+  edgereel studio simulate game.wasm --mode base --rounds 1e8 --seed 7 --checkpoint run.json --json`
+}
+
+// Do simulates game rounds and prints their statistics.
+func (s *Simulate) Do(ctx context.Context, out io.Writer, p *Progress) error {
+	m, host, err := loadForDiagnosis(ctx, s.Module)
+	if err != nil {
+		return err
+	}
+	stakeMinor, err := analysisStake(m, s.Mode, s.Stake, p)
+	var res proof.SimulateResult
+	cfg := proof.SimulateConfig{
+		Mode: s.Mode, StakeMinor: stakeMinor, Rounds: uint64(s.Rounds), Seed: s.Seed, Checkpoint: s.Resume,
+		CPUTime: cputime.Used, Progress: p.tell, Breakdown: true,
+	}
+	if err == nil {
+		res, err = proof.Simulate(ctx, m, cfg)
+		p.end()
+	}
+	var hint, largest string
+	if err == nil {
+		hint = smallStake(ctx, m, s.Mode, stakeMinor, res.RTP)
+		largest, err = res.Largest.Script(ctx, m, cfg)
+	}
+	repeat := repeater{s.Module, s.JSON}
+	if err := errors.Join(repeat.report(ctx, m, out, err), host.Close()); err != nil {
+		return err
+	}
+	if hint != "" {
+		p.say("%s", hint)
+	}
+	r := SimulateReport{
+		Schema: 1, ModuleDigest: digestText(res.ModuleDigest), Mode: s.Mode, StakeMinor: stakeMinor, Seed: s.Seed,
+		Rounds: res.Rounds, RTP: res.RTP, RTPCI99: res.RTPCI99, HitFrequency: res.HitFrequency, SD: res.SD, MaxWinX: res.MaxWinX,
+		FeatureFrequency: res.FeatureFrequency, FuelMax: res.FuelMax, RoundsPerCPUSecond: res.RoundsPerCPUSecond, OutcomeDigest: digestText(res.OutcomeDigest),
+		RepeatLargest: repeat.command(largest), Breakdown: res.Breakdown,
+	}
+	if s.JSON {
+		return printJSON(out, r)
+	}
+	declared, _ := m.Manifest().Mode(s.Mode)
+	_, err = fmt.Fprintf(out, `module             %s
+rounds             %d
+RTP                %.6f %%   99 %% within %.6f %% and %.6f %%, declared %s
+hit frequency      %.6f
+SD                 %.4f of the cost
+largest win        %.2f × the cost
+feature frequency  %.6f
+fuel               %d at most in a step
+speed              %.0f rounds per CPU second
+outcomes           %s
+To repeat the largest win: %s
+`, r.ModuleDigest, r.Rounds, 100*r.RTP, 100*r.RTPCI99[0], 100*r.RTPCI99[1], declared.RTP, r.HitFrequency, r.SD, r.MaxWinX,
+		r.FeatureFrequency, r.FuelMax, r.RoundsPerCPUSecond, r.OutcomeDigest, r.RepeatLargest)
+	if b := r.Breakdown; b == nil || b.Rounds < r.Rounds {
+		p.say("the checkpoint has no breakdown of its rounds, so the tables leave them out: delete it to get one of all rounds")
+	}
+	return errors.Join(err, r.Breakdown.WriteText(out))
+}

@@ -1,0 +1,110 @@
+// Package brandfile reads and writes catalogues and jurisdiction profiles as YAML or JSON,
+// and contains the built-in profiles. It checks the syntax, and nodes check the values.
+package brandfile
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"regexp"
+	"strconv"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/edgereel/edgereel/api"
+	"github.com/edgereel/edgereel/internal/yamledit"
+)
+
+const maxFileBytes = 1 << 20
+
+// Integer is a number that must be written in decimal digits. YAML would read an amount of
+// 2.50 as 2, and 010 as 8.
+type Integer int64
+
+// UnmarshalYAML implements yaml.Unmarshaler.
+func (i *Integer) UnmarshalYAML(node *yaml.Node) error {
+	value, err := strconv.ParseInt(node.Value, 10, 64)
+	if err != nil {
+		return fmt.Errorf("line %d: %.32q is not a whole number: write amounts in minor units (250 for 2.50 EUR) and times in milliseconds", node.Line, node.Value)
+	}
+	*i = Integer(value)
+	return nil
+}
+
+var (
+	unknownKey = regexp.MustCompile(`field (.*) not found in type .*`)
+	wrongShape = regexp.MustCompile(`cannot unmarshal .*`)
+)
+
+// decode also returns the keys that the file turns off, for SetBrandRequest.allow_removal.
+func decode(r io.Reader, into any) (turnedOff []string, _ error) {
+	text, err := io.ReadAll(io.LimitReader(r, maxFileBytes+1))
+	if err != nil {
+		return nil, err
+	}
+	var document any
+	if err = decodeStrictly(text, into); err == nil {
+		err = cmp.Or(yamledit.RefuseBlankKeys(text), yaml.Unmarshal(text, &document))
+	}
+	return api.KeysTurnedOff(document), err
+}
+
+func decodeStrictly(text []byte, into any) error {
+	if len(text) > maxFileBytes {
+		return fmt.Errorf("the file is larger than the limit of %d bytes", maxFileBytes)
+	}
+	decoder := yaml.NewDecoder(bytes.NewReader(text))
+	decoder.KnownFields(true)
+	err := decoder.Decode(into)
+	if wrong, ok := errors.AsType[*yaml.TypeError](err); ok {
+		message := unknownKey.ReplaceAllString(wrong.Errors[0], `unknown key "$1"`)
+		return errors.New(wrongShape.ReplaceAllString(message, "the value has the wrong form: see the example in docs/reference/brands.md") + likelyCause(text))
+	}
+	var rest any
+	switch {
+	case errors.Is(err, io.EOF):
+		return errors.New("the file is empty")
+	case err != nil:
+		return errors.New(strings.TrimPrefix(err.Error(), "yaml: ") + likelyCause(text))
+	case !errors.Is(decoder.Decode(&rest), io.EOF):
+		return errors.New("the file has more than one document")
+	}
+	return nil
+}
+
+// likelyCause names a common mistake in a file that could not be parsed, or returns "".
+func likelyCause(text []byte) string {
+	isJSON := bytes.HasSuffix(bytes.TrimSpace(text), []byte("}"))
+	for i, line := range strings.Split(string(text), "\n") {
+		switch line = strings.TrimLeft(line, " \ufeff"); {
+		case strings.HasPrefix(line, "#"):
+		case strings.HasPrefix(line, "```"):
+			return fmt.Sprintf(" (line %d is a Markdown fence: remove it)", i+1)
+		case strings.HasPrefix(strings.TrimSpace(line), "//"):
+			return fmt.Sprintf(" (line %d starts with //: use # for comments)", i+1)
+		case strings.HasPrefix(line, "\t") && !isJSON:
+			return fmt.Sprintf(" (line %d is indented with a tab: use spaces)", i+1)
+		case strings.Contains(line, "\u00a0"):
+			return fmt.Sprintf(" (line %d has a non-breaking space: use an ordinary one)", i+1)
+		}
+	}
+	return ""
+}
+
+// WriteYAML writes a value of this package in the form in which it is read.
+func WriteYAML(w io.Writer, value any) error {
+	encoder := yaml.NewEncoder(w)
+	encoder.SetIndent(2)
+	return errors.Join(encoder.Encode(value), encoder.Close())
+}
+
+func convert[From, To any](list []From, one func(From) To) []To {
+	converted := make([]To, len(list))
+	for i, item := range list {
+		converted[i] = one(item)
+	}
+	return converted
+}

@@ -1,0 +1,76 @@
+package push_test
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"os"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/edgereel/edgereel/api"
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/node/registry"
+	"github.com/edgereel/edgereel/node/releases/push"
+	"github.com/edgereel/edgereel/web/gamerules"
+)
+
+func TestPush_RevisesRulesWithoutACheck(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := &counting{Gate: &quick{}}
+		s := newStand(t, func(cfg *push.Config) {
+			cfg.Gate, cfg.AwaitRevisions = g, func(context.Context) error { return api.Refuse("older_nodes", "a voter runs v0.5.0") }
+		})
+		rules, err := os.ReadFile("../../../games/comet-spins/rules.json")
+		if err != nil {
+			t.Fatal(err)
+		}
+		sheet, err := gamerules.AddToSheet(s.par, rules)
+		if err != nil {
+			t.Fatal(err)
+		}
+		out := &stream{}
+		pushWith := func(old, revised string) error {
+			s.par = bytes.Replace(sheet, []byte(old), []byte(revised), 1)
+			return s.push.Push(t.Context(), s.request(s.sign(s.statement(), studioKey)), out)
+		}
+		expect := func(err error, version, state string) *edgereelv1.Release {
+			t.Helper()
+			r := out.last().GetRelease()
+			if err != nil || r.GetVersion() != version || r.GetState() != state || out.last().GetPassed() != (state == "checked") {
+				t.Fatalf("got %v, %v, want %s %s", out.last(), err, version, state)
+			}
+			return r
+		}
+		release := expect(pushWith("", ""), "1.0.0", "checked")
+		s.refused(pushWith("How to win", "Winning"), later, "older_nodes")
+		s.submit(registry.Op{Version: 6, Person: "root", Found: &registry.Found{}})
+		for range 2 {
+			if r := expect(pushWith("How to win", "Winning"), "1.0.0+r1", "checked"); r.GetModule() != release.GetModule() || r.GetReport() != release.GetReport() {
+				t.Errorf("the revision is %v, and its release %v", r, release)
+			}
+		}
+		kept := s.stored()
+		s.refused(pushWith(`"rtp": "0.9`, `"rtp": "0.8`), no, "version_exists")
+		s.refused(pushWith(`"buy": {`, `"sell": {`), no, "sheet_malformed")
+		if r := expect(pushWith("How to win", "Win 99.5%"), "1.0.0+r2", "needs_review"); !strings.Contains(r.GetReview().String(), "99.5%") || g.proofs != 1 {
+			t.Errorf("after %d checks, the review is %v", g.proofs, r.GetReview())
+		}
+
+		collect := func() {
+			ctx, cancel := context.WithTimeout(t.Context(), 25*time.Hour)
+			defer cancel()
+			s.push.Collect(ctx)
+			s.push.Expire()
+		}
+		if collect(); !s.blobs.Has(sha256.Sum256(s.par)) {
+			t.Error("a waiting revision has lost its rules")
+		}
+		s.submit(registry.Op{Person: "ben", Move: &registry.Move{Game: "comet-spins", Version: "1.0.0+r2", To: registry.Rejected}})
+		if collect(); s.stored() != kept {
+			t.Errorf("%d files remain after the rejection, want %d", s.stored(), kept)
+		}
+	})
+}

@@ -1,0 +1,232 @@
+package reconcile
+
+import (
+	"context"
+	"fmt"
+	"iter"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"golang.org/x/text/encoding/unicode"
+
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/wallet"
+)
+
+const testRound = "5f0c2b8a8b7d663d33639ba1b41011ae"
+
+var (
+	noon       = time.Date(2026, 11, 1, 12, 0, 0, 0, time.UTC)
+	testPeriod = Period{FromMS: noon.Add(-time.Hour).UnixMilli(), ToMS: noon.Add(time.Hour).UnixMilli(), Margin: time.Minute}
+)
+
+// withRound writes the test round's id in place of each @.
+func withRound(text string) string { return strings.ReplaceAll(text, "@", testRound) }
+
+func TestReadFile_AcceptsFilesAsPeopleSaveThem(t *testing.T) {
+	utf16, _ := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().String(withRound("id\tamount\r\n@-bet\t1234,50\r\n"))
+	for name, text := range map[string]string{
+		"plain":                  "transaction_id,amount\n@-bet,1234.50\n",
+		"UTF-16 with tabs":       utf16,
+		"UTF-16 without a mark":  utf16[2:],
+		"Windows-1252":           "Spieler;ID;Amount\nJ\xfcrgen;@-bet;-1.234,50\xa0\x80\n",
+		"title, blanks and sums": "\ufeffsep=;\r\n\"Report; November\r\n;;\r\nTransaction ID;Amount;\r\n\r\n@-bet;1 234,5;\r\n;;\r\nTotal;1 234,5\r\n",
+		"carriage returns":       "id,amount\r@-bet,\"(1,234.50)\"\r",
+		"upper case":             "ID, AMOUNT\n" + strings.ToUpper(testRound) + "-BET, \"EUR 1,234.50\"",
+		"the casino's own ids":   "transaction_id,providerTransactionId,cashAmount\n17,@-bet,1234.4999999999999\n",
+		"round and type":         "round_id,type,amount_minor\n@,Withdraw,123450\n",
+		"joined files":           "id,amount\nid,amount\n'@-bet,'-1234.500000\n",
+		"rows that do not count": "id,amount,status\n@-win,5,FAILED\n7e577e577e57663d33639ba1b41011ae-bet,1,ok\n@-bet,1234.5,ok\n",
+	} {
+		file, err := ReadFile(strings.NewReader(withRound(text)), Format{})
+		if err != nil || len(file.Rows) != 1 {
+			t.Errorf("%s: %+v, %v", name, file, err)
+			continue
+		}
+		if minor, err := file.Rows[0].minor(wallet.Currency{Code: "EUR", Exponent: 2}); minor != 123450 || file.Rows[0].String() != testRound+"-bet" {
+			t.Errorf("%s: %s of %d, %v", name, file.Rows[0].ItemID, minor, err)
+		}
+	}
+}
+
+func TestReadFile_NamesTheCause(t *testing.T) {
+	for text, want := range map[string]string{
+		"":                                         "empty",
+		"PK\x03\x04":                               "save it as CSV",
+		"id,amount\n@-bet,1\x00\n":                 "known encoding",
+		"@-bet,1.00\n":                             "--column id=HEADING",
+		"id,amount,Amount\n":                       "two columns",
+		"title\nid,amount\n\n17,1.00\n":            `line 4: "17" is not a transaction id`,
+		"id,amount\n@-bet,1,50\n":                  "more cells than the header",
+		"id;amount\n@-bet;1,500\n":                 "--decimal-mark",
+		"id;amount\n@-bet;1,50\n@-win;2.50\n":      "line 3",
+		"id,amount\n@-bet,1E+999999999\n":          "is not an amount",
+		"id;amount\n@-bet;1,50\n@-win;2.500E0\n":   "with the decimal mark",
+		"id,amount\n@-bet,\n":                      "is not an amount",
+		"id,amount,note\n@-bet,1,\"a\n@-win,1,b\n": "not closed",
+	} {
+		if _, err := ReadFile(strings.NewReader(withRound(text)), Format{}); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: got %v, want %q", text, err, want)
+		}
+	}
+}
+
+func TestReadFile_FollowsTheFormat(t *testing.T) {
+	format := Format{
+		Columns: map[string]string{"id": "Referenz", "amount": "Betrag", "time": "Zeit"}, DecimalMark: ",", Zone: time.FixedZone("", 3600), SkipForeign: true,
+	}
+	file, err := ReadFile(strings.NewReader(withRound("Zeit;Referenz;Betrag\n01.11.2026 13:00;@-bet;1.500\n;other;1\n")), format)
+	if err != nil || len(file.Rows) != 1 || file.Skipped.Foreign != 1 || file.Rows[0].TimeMS != noon.UnixMilli() || file.Rows[0].amount != "01500.0" {
+		t.Errorf("got %+v, %v", file, err)
+	}
+}
+
+type event = edgereelv1.FeedEvent
+
+func at(offset time.Duration, e *event) *event {
+	e.CasinoRound, e.Wallet, e.Currency, e.Exponent, e.TimeMs = testRound, "w", "EUR", 2, noon.Add(offset).UnixMilli()
+	return e
+}
+
+func opened(offset time.Duration) *event { return at(offset, &event{OpensRound: true, CostMinor: 100}) }
+
+func closed(offset time.Duration) *event { return at(offset, &event{ClosesRound: true, WinMinor: 250}) }
+
+// oldFeed is a node of v0.4.0, which sends events whatever it is asked for. The tests of
+// node/feed compare files with the present feed.
+type oldFeed struct{ res *edgereelv1.FollowResponse }
+
+func (oldFeed) Shards(context.Context) ([]uint32, error) { return []uint32{1}, nil }
+
+func (f oldFeed) Follow(context.Context, *edgereelv1.FollowRequest) iter.Seq2[*edgereelv1.FollowResponse, error] {
+	return func(yield func(*edgereelv1.FollowResponse, error) bool) { yield(f.res, nil) }
+}
+
+func compare(t *testing.T, rows, item string, res *edgereelv1.FollowResponse) *Report {
+	t.Helper()
+	file, err := ReadFile(strings.NewReader(withRound("id,amount,currency,time\n"+rows)), Format{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	c := NewComparison(file, nil, testPeriod)
+	if kind, status, ok := strings.Cut(item, " "); ok {
+		err = c.AddItem(&edgereelv1.OutboxItem{
+			TransactionId: testRound + "-" + kind, Kind: kind, Status: status, Wallet: "w", AmountMinor: 100, Currency: "EUR", Exponent: 2, CreatedAtMs: noon.UnixMilli(),
+		})
+	}
+	if err == nil {
+		err = c.AddLedger(t.Context(), oldFeed{res}, nil)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	report, err := c.Report()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return report
+}
+
+func TestReport_NamesEachDifference(t *testing.T) {
+	const bet, win, cancel = "@-bet,1.00,EUR\n", "@-win,2.50,EUR\n", "@-cancel,1.00,EUR\n"
+	played := []*event{opened(0), closed(0)}
+	for name, test := range map[string]struct {
+		rows   string
+		events []*event
+		item   string
+		// want lists the differences, and then the undecided entries. do is part of the advice.
+		want, do string
+	}{
+		"equal":                      {bet + win, played, "", "[] []", ""},
+		"a refunded round":           {bet + "@-win,1,EUR\n", []*event{opened(0), at(0, &event{ClosesRound: true, CostMinor: -100})}, "", "[] []", ""},
+		"a loss without a row":       {bet, []*event{opened(0), at(0, &event{ClosesRound: true})}, "", "[] []", ""},
+		"an open round":              {bet, played[:1], "", "[] []", ""},
+		"a cancelled bet":            {bet + cancel, nil, "", "[] []", ""},
+		"a failed first step":        {bet + cancel, []*event{at(0, &event{Kind: "incident"})}, "", "[] []", ""},
+		"a refund alone":             {cancel, nil, "", "[] [not_compared]", "by hand"},
+		"an unmatched refund":        {cancel, nil, "cancel unmatched", "[refund_without_bet] []", "not due"},
+		"a win alone":                {win, nil, "", "[unknown_round] []", "earlier files"},
+		"opened before the range":    {win, []*event{opened(-48 * time.Hour), closed(0)}, "", "[] []", ""},
+		"closed after the range":     {bet, []*event{opened(0), closed(2 * time.Hour)}, "", "[] []", ""},
+		"a late win":                 {win, []*event{opened(-2 * time.Hour), closed(-2 * time.Hour)}, "", "[] []", ""},
+		"at the start":               {"", []*event{opened(-2 * time.Hour), closed(-time.Hour)}, "", "[] [near_edge]", ""},
+		"at the end":                 {bet, []*event{opened(0), closed(time.Hour - time.Second)}, "", "[] [near_edge]", ""},
+		"cancelled after the end":    {"@-bet,1.00,EUR,2026-11-01T12:59:59Z\n", nil, "", "[] [near_edge]", ""},
+		"a stake that is kept":       {bet, nil, "cancel unmatched", "[missing_refund] []", "Refund nothing by hand"},
+		"a bet that never came":      {"", nil, "cancel unmatched", "[] [in_outbox]", ""},
+		"a pending win":              {bet, played, "win pending", "[] [in_outbox]", ""},
+		"a held cancellation":        {bet, nil, "cancel held", "[] [in_outbox]", ""},
+		"a bet in flight":            {bet, nil, "bet pending", "[] [in_outbox]", ""},
+		"a lost bet":                 {"@-bet,1.00,EUR,2026-11-01T12:00:00Z\n", nil, "", "[unknown_bet] []", "refund the bet"},
+		"a lost round":               {bet + win, nil, "", "[unknown_round] []", "Move no money"},
+		"no rows":                    {"", played, "", "[missing_bet missing_win] []", ""},
+		"other amounts":              {"@-bet,100,EUR\n@-win,2.50,USD\n", played, "", "[bet_differs win_differs] []", ""},
+		"a short refund":             {bet + "@-cancel,0.50,EUR\n", nil, "", "[refund_differs] []", ""},
+		"played and cancelled":       {bet + win + cancel, played, "", "[cancelled_round] []", ""},
+		"settled only at the casino": {bet + win, played[:1], "", "[settled_open_round] []", "round resolve"},
+		"a row twice":                {bet + win + win, played, "", "[duplicate] []", ""},
+		"a refused win":              {bet, played, "win refused", "[refused] []", ""},
+		"in doubt and unsettled":     {bet, nil, "bet in_doubt", "[in_doubt] []", "--as cancel"},
+		"in doubt and paid":          {bet + win, nil, "bet in_doubt", "[in_doubt] []", "--as remove"},
+	} {
+		r := compare(t, test.rows, test.item, &edgereelv1.FollowResponse{Events: test.events})
+		kinds := func(list []Entry) (all []Kind) {
+			for _, e := range list {
+				if all = append(all, e.Kind); e.Do == "" || !strings.Contains(e.Do, test.do) {
+					t.Errorf("%s: the advice is %q, want %q", name, e.Do, test.do)
+				}
+			}
+			return all
+		}
+		if got := fmt.Sprint(kinds(r.Differences), kinds(r.Undecided)); got != test.want || r.OK != (strings.HasPrefix(got, "[]") && !strings.Contains(got, string(NotCompared))) {
+			t.Errorf("%s: got %s, ok %t, want %s", name, got, r.OK, test.want)
+		}
+	}
+}
+
+func TestReport_SaysWhenAnAmountMayBeRounded(t *testing.T) {
+	for _, c := range []struct {
+		written           string
+		minor             int64
+		noted, incomplete bool
+	}{
+		{"2.50E+00", 250, false, false},
+		{"1.234567E+04", 1234567, false, false},
+		{"0E+00", 0, false, false},
+		{"12300000", 1230000000, false, false},
+		{"1.25E+01", 1250, true, false},
+		{"1.23E+07", 1230000000, false, true},
+	} {
+		events := []*event{opened(0), at(0, &event{ClosesRound: true, WinMinor: c.minor})}
+		r := compare(t, "@-bet,1.00,EUR\n@-win,"+c.written+",EUR\n", "", &edgereelv1.FollowResponse{Events: events})
+		if len(r.Differences) > 0 || slices.Contains(r.NotCompared, mayBeRounded) != c.noted || (len(r.Incomplete) > 0) != c.incomplete || r.OK == c.incomplete {
+			t.Errorf("%s: got %+v", c.written, r)
+		}
+	}
+}
+
+func TestReport_SaysWhenTheLedgerIsIncomplete(t *testing.T) {
+	for _, res := range []*edgereelv1.FollowResponse{{Gap: &edgereelv1.SequenceRange{}}, {WatermarkMs: noon.UnixMilli()}} {
+		if r := compare(t, "", "", res); r.OK || len(r.Incomplete) != 1 {
+			t.Errorf("%v: got %+v", res, r)
+		}
+	}
+}
+
+func TestReport_NeverAdvisesPayingARefusedWinTwice(t *testing.T) {
+	played := &edgereelv1.FollowResponse{Events: []*event{opened(0), closed(0)}}
+	booked := compare(t, "@-bet,1.00,EUR\n@-win,2.50,EUR\n", "win refused", played).Differences
+	if len(booked) != 1 || !strings.HasPrefix(booked[0].Do, "Move no money") {
+		t.Errorf("the casino has booked the win, but got %+v", booked)
+	}
+	// The win is retried until the first approval, so that must precede the payment.
+	lacking := compare(t, "@-bet,1.00,EUR\n", "win refused", played).Differences
+	if len(lacking) != 1 {
+		t.Fatalf("got %+v", lacking)
+	}
+	if before, _, ok := strings.Cut(lacking[0].Do, "by hand"); !ok || !strings.Contains(before, "operator settle") {
+		t.Errorf("the advice pays before it stops the retries: %s", lacking[0].Do)
+	}
+}
