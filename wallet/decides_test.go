@@ -70,7 +70,7 @@ func currencies(version uint8) string {
 func limits(t *testing.T) string {
 	t.Helper()
 	files := token.NewFileSet()
-	parsed, err := parser.ParseFile(files, "limits.go", nil, parser.SkipObjectResolution)
+	parsed, err := parser.ParseFile(files, "shard_limits.go", nil, parser.SkipObjectResolution)
 	if err != nil {
 		t.Fatal(err)
 	}

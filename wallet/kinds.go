@@ -129,8 +129,8 @@ const (
 	KindReadPots      Kind = 47
 )
 
-// kinds is the table of ledger operations. Everything else about an operation is in its
-// op_*.go file. An unknown kind has the zero row.
+// kinds is the table of ledger operations. Everything else about an operation is in the file
+// of its type. An unknown kind has the zero row.
 var kinds = [math.MaxUint8 + 1]kindInfo{
 	KindGenesis:       {"genesis", typeOf[Genesis](), 1, unkeyed},
 	KindClock:         {"clock", typeOf[Clock](), 1, unkeyed},

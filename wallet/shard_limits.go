@@ -9,7 +9,7 @@ const (
 	maxRoundState   = 4096
 	maxPresentation = 16 << 10
 	// maxStateBudget limits the total size of open rounds' states. It is checked only
-	// when a round opens, so states that grow later may exceed it; see state_budget.go.
+	// when a round opens, so states that grow later may exceed it; see shard_budget.go.
 	maxStateBudget = 64 << 20
 	maxKeyBytes    = 64
 	maxNameBytes   = 64

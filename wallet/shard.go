@@ -252,7 +252,7 @@ type round struct {
 	meter uint16
 	fuel  uint64
 	// cohort identifies the group of rounds with which this round will be added to the
-	// game's statistics, or is 0 if there is none; see cohort.go.
+	// game's statistics, or is 0 if there is none; see release_cohort.go.
 	cohort uint64
 	// approver, resolution and approval describe the first approval of a pending
 	// resolution.
