@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 )
 
 // The casino keeps the balance of a seamless wallet, so the ledger's is always zero. A stake
@@ -80,6 +81,16 @@ func ParseItemID(text string) (id ItemID, err error) {
 		}
 	}
 	return ItemID{}, fmt.Errorf("%.64q is not a transaction id: it has %d hexadecimal digits, followed by -bet, -win or -cancel", text, digits)
+}
+
+// ParseCasinoID reads the id of a transaction or a round, as the casino has them. The result for a round has no Kind.
+func ParseCasinoID(text string) (id ItemID, ok bool) {
+	text = strings.ToLower(text)
+	if id, err := ParseItemID(text); err == nil {
+		return id, true
+	}
+	id, err := ParseItemID(text + "-bet")
+	return ItemID{Bet: id.Bet}, err == nil
 }
 
 func (i *ItemID) encode(w *writer) { w.id(ID(i.Bet)); w.byte(byte(i.Kind)) }

@@ -7,7 +7,6 @@ import (
 	"github.com/edgereel/edgereel/analytics/sqlstore"
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/node/seamless/pam"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -112,7 +111,7 @@ func (s *Service) ListRounds(ctx context.Context, req *edgereelv1.ListRoundsRequ
 
 // GetRound implements ReportService.
 func (s *Service) GetRound(ctx context.Context, req *edgereelv1.GetRoundRequest) (*edgereelv1.GetRoundResponse, error) {
-	atCasino, sentToCasino := pam.ParseID(req.GetRound())
+	atCasino, sentToCasino := wallet.ParseCasinoID(req.GetRound())
 	if _, err := wallet.ParseRef(req.GetRound()); err != nil && !sentToCasino {
 		return nil, api.Refuse("invalid", "%s", err)
 	}

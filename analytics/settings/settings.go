@@ -18,7 +18,7 @@ import (
 
 	"github.com/edgereel/edgereel/internal/timetext"
 	"github.com/edgereel/edgereel/internal/yamledit"
-	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/storage/objectstore"
 )
 
 // DefaultAdmin is the default of File.Admin.
@@ -51,8 +51,8 @@ type File struct {
 	Parquet *Parquet `yaml:"parquet"`
 	Redis   *Redis   `yaml:"redis"`
 	// WebhookState holds the cursors, logs and dead letters of the webhooks.
-	WebhookState config.Target `yaml:"webhook_state"`
-	Webhooks     []Webhook     `yaml:"webhooks"`
+	WebhookState objectstore.Target `yaml:"webhook_state"`
+	Webhooks     []Webhook          `yaml:"webhooks"`
 }
 
 // TLS names the PEM files with which Listen serves HTTPS.
@@ -63,7 +63,7 @@ type TLS struct {
 
 // Parquet configures the Parquet sink.
 type Parquet struct {
-	config.Target `yaml:",inline"`
+	objectstore.Target `yaml:",inline"`
 
 	// FlushInterval is the longest time for which events are collected for one file.
 	FlushInterval timetext.Setting `yaml:"flush_interval"`

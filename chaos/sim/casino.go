@@ -85,7 +85,7 @@ func (k *casino) ServeHTTP(out http.ResponseWriter, r *http.Request) {
 		k.books.ServeHTTP(httptest.NewRecorder(), r)
 	}
 	close(trap.sprung)
-	wait.For(r.Context(), pam.DefaultTimeout)
+	wait.For(r.Context(), config.DefaultWalletTimeout)
 }
 
 // whileAlive cuts a node off from the casino when it dies.

@@ -59,7 +59,7 @@ func (b Backup) validate(v *checks) {
 	if b.Target == (Target{}) && len(b.Recipients) == 0 && b.RetentionHours == 0 && b.IntervalSeconds == 0 {
 		return
 	}
-	b.Target.validate(v, "backup.target")
+	v.target(b.Target, "backup.target")
 	v.want(b.RetentionHours >= 0 && b.RetentionHours <= maxRetentionHours, "backup.retention_hours", "%v hours: use a positive number up to %d", b.RetentionHours, maxRetentionHours)
 	v.want(b.IntervalSeconds == 0 || b.IntervalSeconds >= 1 && b.IntervalSeconds <= maxIntervalSeconds, "backup.interval_seconds", "%v seconds: use 1 to %d", b.IntervalSeconds, maxIntervalSeconds)
 	v.want(len(b.Recipients) > 0 && len(b.Recipients) <= maxRecipients, "backup.recipients", "must list 1 to %d age public keys; `edgereel backup keygen` creates one", maxRecipients)

@@ -18,6 +18,6 @@ func (c *Config) validateRestoredFrom(v *checks) {
 	for i, p := range c.RestoredFrom {
 		key := fmt.Sprintf("restored_from[%d]", i)
 		v.want(p.Cluster != "" && p.Segments != "", key, "needs cluster and segments; copy them from another voter's node.yaml")
-		p.Target.validate(v, key+".target")
+		v.target(p.Target, key+".target")
 	}
 }

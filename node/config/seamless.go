@@ -2,11 +2,13 @@ package config
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
+	"net/netip"
+	"net/url"
 	"slices"
+	"strings"
 	"time"
-
-	"github.com/edgereel/edgereel/node/seamless/pam"
 )
 
 // SeamlessWallet tells a voter how to call the wallet server of an operator that keeps its
@@ -36,6 +38,9 @@ type SeamlessWallet struct {
 	PromoTypes bool `json:"promo_types,omitempty" koanf:"promo_types" yaml:"promo_types,omitempty"`
 }
 
+// DefaultWalletTimeout limits a call to a wallet server.
+const DefaultWalletTimeout = 2 * time.Second
+
 const (
 	// maxWalletTimeoutMS is less than the time for which a node waits for a shard's leader.
 	maxWalletTimeoutMS     = 4000
@@ -44,7 +49,7 @@ const (
 
 // Timeout returns TimeoutMS or its default.
 func (w SeamlessWallet) Timeout() time.Duration {
-	return cmp.Or(time.Duration(w.TimeoutMS)*time.Millisecond, pam.DefaultTimeout)
+	return cmp.Or(time.Duration(w.TimeoutMS)*time.Millisecond, DefaultWalletTimeout)
 }
 
 // Pending returns MaxPending or its default.
@@ -55,12 +60,25 @@ func (w SeamlessWallet) RepeatCancel() time.Duration {
 	return cmp.Or(time.Duration(w.RepeatCancelSeconds)*time.Second, 24*time.Hour)
 }
 
+// CheckWalletURL returns an error unless text is an https URL, or an http URL of this host.
+func CheckWalletURL(text string) error {
+	u, err := url.Parse(text)
+	if err != nil || u.Hostname() == "" || u.User != nil || strings.ContainsAny(text, "?#") {
+		return errors.New("must be a URL such as https://wallet.casino.example/pam, without a password or a query")
+	}
+	address, err := netip.ParseAddr(u.Hostname())
+	if local := u.Hostname() == "localhost" || err == nil && address.IsLoopback(); u.Scheme != "https" && (u.Scheme != "http" || !local) {
+		return errors.New("must start with https://, unless the host is a loopback address")
+	}
+	return nil
+}
+
 func validateSeamlessWallets(v *checks, list []SeamlessWallet) {
 	for i, w := range list {
 		key := fmt.Sprintf("seamless_wallets[%d].", i)
 		twice := slices.ContainsFunc(list[:i], func(other SeamlessWallet) bool { return other.Operator == w.Operator })
 		v.want(w.Operator != "" && !twice, key+"operator", "is missing or listed twice")
-		if err := pam.CheckURL(w.URL); err != nil {
+		if err := CheckWalletURL(w.URL); err != nil {
 			v.want(false, key+"url", "%v", err)
 		}
 		v.want(w.KeyFile != "", key+"key_file", "is missing; set it to a file with the wallet's bearer key")

@@ -114,7 +114,7 @@ func (c Config) Validate() error {
 	c.Backup.validate(v)
 	c.validateRestoredFrom(v)
 	if target := c.Storage.Archive.Target; target != (Target{}) {
-		target.validate(v, "storage.archive.target")
+		v.target(target, "storage.archive.target")
 		v.want(target.URL != c.Backup.Target.URL || target.Endpoint != c.Backup.Target.Endpoint, "storage.archive.target.url", "is also backup.target.url; give each a directory or prefix of its own")
 	}
 	for i, allowed := range c.CORS.AllowedOrigins {

@@ -8,7 +8,6 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/token"
-	"github.com/edgereel/edgereel/node/seamless/pam"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -19,7 +18,7 @@ const roundLinkTTL = 15 * time.Minute
 const roundLinkSuffix = "?edgereel-round#round="
 
 func (l launches) LinkRound(ctx context.Context, req *edgereelv1.LinkRoundRequest) (*edgereelv1.LinkRoundResponse, error) {
-	if _, sentToCasino := pam.ParseID(req.GetRound()); sentToCasino {
+	if _, sentToCasino := wallet.ParseCasinoID(req.GetRound()); sentToCasino {
 		const hint = "Find its round with LookUpTransaction, `edgereel wallet transaction` or `edgereel report round`."
 		return nil, api.RefuseWithHint("invalid", hint, "%s is a casino's id, not a round's", req.GetRound())
 	}

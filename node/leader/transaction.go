@@ -7,7 +7,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/node/seamless/pam"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -29,7 +28,7 @@ func (s *Service) describeTransaction(ctx context.Context, call *Call, req *edge
 		return nil, err
 	}
 	v := found.View
-	if id, ok := pam.ParseID(req.GetTransactionId()); ok && v.Seamless {
+	if id, ok := wallet.ParseCasinoID(req.GetTransactionId()); ok && v.Seamless {
 		return s.describeCasinoTransaction(ctx, call, v.Wallet, id, req.GetCursor())
 	}
 	var t wallet.Transaction

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/cmd/internal/doctor/finding"
+	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/seamless/pam"
 	"github.com/edgereel/edgereel/node/seamless/walletcheck"
 )
@@ -101,7 +102,7 @@ func (o *operatorVerify) Run(ctx context.Context, std *streams) error {
 
 // config checks the flags. The result has no key yet.
 func (o *operatorVerify) config() (cfg walletcheck.Config, err error) {
-	if err := pam.CheckURL(o.URL); err != nil {
+	if err := config.CheckWalletURL(o.URL); err != nil {
 		return cfg, fmt.Errorf("--url %w", err)
 	}
 	if o.Stake < 1 || o.Stake > math.MaxInt32 || o.CallTimeout <= 0 {

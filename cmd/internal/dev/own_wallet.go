@@ -47,7 +47,7 @@ func (o *Options) CheckWallet() error {
 	case badCurrency != nil:
 		return fmt.Errorf("--wallet-currency and --wallet-decimals: %w", badCurrency)
 	}
-	if err := pam.CheckURL(w.URL); err != nil {
+	if err := config.CheckWalletURL(w.URL); err != nil {
 		return fmt.Errorf("--wallet-url %w", err)
 	}
 	return pam.CheckLogin(w.Player, w.Token, "")
@@ -79,7 +79,7 @@ func (w *OwnWallet) settings(ctx context.Context) ([]config.SeamlessWallet, erro
 	if err != nil {
 		return nil, fmt.Errorf("read --wallet-key-file: %w", err)
 	}
-	client, err := pam.NewClient(pam.Config{URL: w.URL, Key: pam.KeyOf(key), Provider: w.Provider, CAFile: w.CAFile, Timeout: 5 * pam.DefaultTimeout})
+	client, err := pam.NewClient(pam.Config{URL: w.URL, Key: pam.KeyOf(key), Provider: w.Provider, CAFile: w.CAFile, Timeout: 5 * config.DefaultWalletTimeout})
 	if err != nil {
 		return nil, err
 	}

@@ -15,19 +15,6 @@ const decimals = 6
 // numberPattern limits the size of a number, so that parsing it is cheap.
 var numberPattern = regexp.MustCompile(`^-?[0-9]{1,30}(\.[0-9]{1,60})?([eE][-+]?[0-9]{1,2})?$`)
 
-// FormatAmount writes minor units as a decimal number of major units.
-func FormatAmount(minor int64, exponent uint8) json.Number {
-	digits, negative := strings.CutPrefix(strconv.FormatInt(minor, 10), "-")
-	if places := int(exponent); places > 0 {
-		digits = strings.Repeat("0", max(places+1-len(digits), 0)) + digits
-		digits = digits[:len(digits)-places] + "." + digits[len(digits)-places:]
-	}
-	if negative {
-		digits = "-" + digits
-	}
-	return json.Number(digits)
-}
-
 // ParseAmount converts a decimal number of major units to minor units. It first rounds to six
 // decimals, or to the currency's if it has more, because a wallet that uses floating point writes 1002.7 as
 // 1002.6999999999999. It then rounds towards zero, and exact reports whether that lost nothing.

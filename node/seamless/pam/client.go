@@ -13,7 +13,6 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptrace"
-	"net/netip"
 	"net/url"
 	"os"
 	"strconv"
@@ -23,13 +22,12 @@ import (
 
 	"go.opentelemetry.io/otel/propagation"
 	"go.opentelemetry.io/otel/trace"
+
+	"github.com/edgereel/edgereel/node/config"
 )
 
-// Defaults of a [Config].
-const (
-	DefaultProvider = "edgereel"
-	DefaultTimeout  = 2 * time.Second
-)
+// DefaultProvider is the default of [Config.Provider].
+const DefaultProvider = "edgereel"
 
 const (
 	maxResponseBytes = 64 << 10
@@ -38,7 +36,7 @@ const (
 
 // Config describes a wallet server.
 type Config struct {
-	// URL precedes /players in every path. See [CheckURL].
+	// URL precedes /players in every path. See [config.CheckWalletURL].
 	URL string
 	// Key is sent as the bearer token.
 	Key string
@@ -52,19 +50,6 @@ type Config struct {
 	Transport http.RoundTripper
 }
 
-// CheckURL returns an error unless text is an https URL, or an http URL of this host.
-func CheckURL(text string) error {
-	u, err := url.Parse(text)
-	if err != nil || u.Hostname() == "" || u.User != nil || strings.ContainsAny(text, "?#") {
-		return errors.New("must be a URL such as https://wallet.casino.example/pam, without a password or a query")
-	}
-	address, err := netip.ParseAddr(u.Hostname())
-	if local := u.Hostname() == "localhost" || err == nil && address.IsLoopback(); u.Scheme != "https" && (u.Scheme != "http" || !local) {
-		return errors.New("must start with https://, unless the host is a loopback address")
-	}
-	return nil
-}
-
 // Client calls one wallet server. It never repeats a transaction by itself, and follows no
 // redirect. It is safe for concurrent use.
 type Client struct {
@@ -76,13 +61,13 @@ type Client struct {
 
 // NewClient makes no call.
 func NewClient(cfg Config) (*Client, error) {
-	if err := CheckURL(cfg.URL); err != nil {
+	if err := config.CheckWalletURL(cfg.URL); err != nil {
 		return nil, fmt.Errorf("the wallet's URL %w", err)
 	}
 	if !isHeaderText(cfg.Key) {
 		return nil, errors.New("the wallet's key must be one word of printable ASCII characters")
 	}
-	cfg.URL, cfg.Provider, cfg.Timeout = strings.TrimRight(cfg.URL, "/"), cmp.Or(cfg.Provider, DefaultProvider), cmp.Or(cfg.Timeout, DefaultTimeout)
+	cfg.URL, cfg.Provider, cfg.Timeout = strings.TrimRight(cfg.URL, "/"), cmp.Or(cfg.Provider, DefaultProvider), cmp.Or(cfg.Timeout, config.DefaultWalletTimeout)
 	c := &Client{cfg: cfg, query: "?provider=" + url.QueryEscape(cfg.Provider)}
 	c.own = &http.Transport{
 		Proxy: http.ProxyFromEnvironment, DialContext: (&net.Dialer{Timeout: cfg.Timeout}).DialContext, DisableCompression: true,

@@ -36,16 +36,6 @@ type Transaction struct {
 	Prize Prize
 }
 
-// ParseID reads the id of a transaction or a round, as the casino has them. The result for a round has no Kind.
-func ParseID(text string) (id wallet.ItemID, ok bool) {
-	text = strings.ToLower(text)
-	if id, err := wallet.ParseItemID(text); err == nil {
-		return id, true
-	}
-	id, err := wallet.ParseItemID(text + "-bet")
-	return wallet.ItemID{Bet: id.Bet}, err == nil
-}
-
 // Prize is a jackpot prize, or zero.
 type Prize struct {
 	Pool, Tier  string

@@ -17,9 +17,11 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/seamless/pam"
 	"github.com/edgereel/edgereel/node/seamless/sandbox"
 	"github.com/edgereel/edgereel/wallet"
+	"github.com/edgereel/edgereel/wallet/moneytext"
 )
 
 var euro = wallet.Currency{Code: "EUR", Exponent: 2}
@@ -44,8 +46,8 @@ func TestAmounts(t *testing.T) {
 		if minor, exact, err := pam.ParseAmount(c.text, c.exponent); minor != c.minor || exact != c.exact || err != nil {
 			t.Errorf("%s is read as %d, %t, %v", c.text, minor, exact, err)
 		}
-		if back, exact, _ := pam.ParseAmount(pam.FormatAmount(c.minor, c.exponent), c.exponent); back != c.minor || !exact {
-			t.Errorf("%d is written as %s", c.minor, pam.FormatAmount(c.minor, c.exponent))
+		if back, exact, _ := pam.ParseAmount(moneytext.Decimal(c.minor, c.exponent), c.exponent); back != c.minor || !exact {
+			t.Errorf("%d is written as %s", c.minor, moneytext.Decimal(c.minor, c.exponent))
 		}
 	}
 	for _, text := range []json.Number{"", "1/3", "1e999999999", "92233720368547758.08", "NaN"} {
@@ -57,8 +59,8 @@ func TestAmounts(t *testing.T) {
 
 func TestChecks(t *testing.T) {
 	for name, err := range map[string]error{
-		"plain http": pam.CheckURL("http://wallet.example"), "a password": pam.CheckURL("https://a:b@wallet.example"),
-		"a query": pam.CheckURL("https://wallet.example?x"), "dots": pam.CheckLogin("..", "t", "g"),
+		"plain http": config.CheckWalletURL("http://wallet.example"), "a password": config.CheckWalletURL("https://a:b@wallet.example"),
+		"a query": config.CheckWalletURL("https://wallet.example?x"), "dots": pam.CheckLogin("..", "t", "g"),
 		"a line break": pam.CheckLogin("p", "t\r\nX: y", "g"), "a long player": pam.CheckLogin(strings.Repeat("p", 41), "t", "g"),
 	} {
 		if err == nil {

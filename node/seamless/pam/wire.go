@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/wallet"
+	"github.com/edgereel/edgereel/wallet/moneytext"
 )
 
 // Values of the protocol's fields.
@@ -96,11 +97,11 @@ func newRequest(provider string, currency wallet.Currency, t *Transaction) *Requ
 	round := t.Bet.String()
 	r := &Request{
 		Type: types[t.Kind], Provider: provider, TransactionID: round + "-" + t.Kind.String(), BetRef: round, RoundID: round, GameID: t.Game,
-		Currency: currency.Code, Cash: FormatAmount(t.AmountMinor, currency.Exponent), Bonus: "0", Promo: "0",
+		Currency: currency.Code, Cash: moneytext.Decimal(t.AmountMinor, currency.Exponent), Bonus: "0", Promo: "0",
 		Time: t.Time.UTC(), GameOver: t.Kind != wallet.ItemBet,
 	}
 	if p := t.Prize; p.AmountMinor != 0 {
-		r.Jackpots = []Jackpot{{p.Pool, p.Tier, FormatAmount(p.AmountMinor, currency.Exponent)}}
+		r.Jackpots = []Jackpot{{p.Pool, p.Tier, moneytext.Decimal(p.AmountMinor, currency.Exponent)}}
 	}
 	if t.GrantID != "" {
 		if bytes.HasSuffix(t.Bet[:], promoSuffix) {

@@ -4,7 +4,7 @@ import (
 	"io"
 
 	"github.com/edgereel/edgereel/internal/csvtext"
-	"github.com/edgereel/edgereel/node/seamless/pam"
+	"github.com/edgereel/edgereel/wallet/moneytext"
 )
 
 // WriteCSV writes a transaction file as a casino exports it, for `edgereel operator reconcile`.
@@ -18,7 +18,7 @@ func csvRows(entries []Entry) [][]string {
 	for i, e := range entries {
 		rows[i] = []string{
 			e.Time.UTC().Format("2006-01-02T15:04:05.000Z"), csvtext.Escape(e.TransactionID), csvtext.Escape(e.RoundID), e.Type,
-			csvtext.Escape(e.Player), csvtext.Escape(e.Game), e.Currency.Code, string(pam.FormatAmount(e.AmountMinor, e.Currency.Exponent)),
+			csvtext.Escape(e.Player), csvtext.Escape(e.Game), e.Currency.Code, string(moneytext.Decimal(e.AmountMinor, e.Currency.Exponent)),
 		}
 	}
 	return rows

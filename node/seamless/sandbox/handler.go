@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/edgereel/edgereel/node/seamless/pam"
+	"github.com/edgereel/edgereel/wallet/moneytext"
 )
 
 const maxRequestBytes = 16 << 10
@@ -89,9 +90,9 @@ func (w *Wallet) respond(r *http.Request, player string, req *pam.Request) (res 
 
 // balance writes every seventh amount slightly too low, as floating point would.
 func (a *account) balance() *pam.Balance {
-	cash := pam.FormatAmount(a.balanceMinor, a.currency.Exponent)
+	cash := moneytext.Decimal(a.balanceMinor, a.currency.Exponent)
 	if a.balanceMinor%7 == 1 && a.currency.Exponent > 0 {
-		cash = pam.FormatAmount(a.balanceMinor-1, a.currency.Exponent) + "99999999999"
+		cash = moneytext.Decimal(a.balanceMinor-1, a.currency.Exponent) + "99999999999"
 	}
 	return &pam.Balance{Cash: cash, Bonus: "0", Promo: "0"}
 }

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/internal/wait"
-	"github.com/edgereel/edgereel/node/seamless/pam"
+	"github.com/edgereel/edgereel/node/config"
 )
 
 // Fault is what an [Unreliable] does to one request.
@@ -35,7 +35,7 @@ func AllFaults() []Fault {
 }
 
 // MaxDelay is the longest time by which a request or a response is late.
-const MaxDelay = 3 * pam.DefaultTimeout
+const MaxDelay = 3 * config.DefaultWalletTimeout
 
 // Unreliable is a faulty network in front of a wallet. It is safe for concurrent use.
 type Unreliable struct {

@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/seamless/pam"
 	"github.com/edgereel/edgereel/wallet"
 	"github.com/edgereel/edgereel/wallet/moneytext"
@@ -172,7 +173,7 @@ func (r *run) checkBalance(ctx context.Context) Result {
 }
 
 func (r *run) checkSpeed() Result {
-	timeout := cmp.Or(r.cfg.Wallet.Timeout, pam.DefaultTimeout)
+	timeout := cmp.Or(r.cfg.Wallet.Timeout, config.DefaultWalletTimeout)
 	says := fmt.Sprintf("the slowest transaction took %d ms", r.slowest.Milliseconds())
 	if r.slowest > timeout/2 {
 		return warn("speed", says, fmt.Sprintf("make the wallet faster: every spin waits for its bet, which is cancelled after %s", timeout))

@@ -15,6 +15,7 @@ import (
 	"github.com/edgereel/edgereel/node/seamless/pam"
 	"github.com/edgereel/edgereel/node/seamless/sandbox"
 	"github.com/edgereel/edgereel/wallet"
+	"github.com/edgereel/edgereel/wallet/moneytext"
 )
 
 const (
@@ -148,7 +149,7 @@ func TestRun_NamesEachFault(t *testing.T) {
 			func(c *call) bool { return c.Type == pam.TypeCancel && c.sawBet && !c.hasBet }, func(c *call) { c.credit(c.amountMinor) }, "refused bet", "refund nothing",
 		},
 		"amounts are read as cents": {
-			func(*call) bool { return true }, func(c *call) { c.Cash = pam.FormatAmount(c.amountMinor/100, 2) }, "bet,other checks", "major units",
+			func(*call) bool { return true }, func(c *call) { c.Cash = moneytext.Decimal(c.amountMinor/100, 2) }, "bet,other checks", "major units",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -9,12 +9,12 @@ import (
 
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
-	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/storage/objectstore"
 )
 
 // credentialsOf selects exactly one source of credentials. minio-go's chain of sources
 // would hide errors and fall back to anonymous requests.
-func credentialsOf(cfg config.Target) *credentials.Credentials {
+func credentialsOf(cfg objectstore.Target) *credentials.Credentials {
 	switch {
 	case cfg.IAMRole:
 		return credentials.NewIAM("")
@@ -25,7 +25,7 @@ func credentialsOf(cfg config.Target) *credentials.Credentials {
 }
 
 // CheckCredentialsFile returns an error unless the target's credentials_file has usable keys.
-func CheckCredentialsFile(cfg config.Target) error {
+func CheckCredentialsFile(cfg objectstore.Target) error {
 	_, err := credentialsOf(cfg).GetWithContext(nil)
 	return err
 }

@@ -6,13 +6,12 @@ import (
 	"sync/atomic"
 
 	"github.com/edgereel/edgereel/internal/stall"
-	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/storage/objectstore"
 )
 
 // OpenDetached is like Open, for a node, which must start and stop while the target or one of
 // its files hangs. If ca_file does not respond, the first use reads it again.
-func OpenDetached(cfg config.Target) (objectstore.Ranged, error) {
+func OpenDetached(cfg objectstore.Target) (objectstore.Ranged, error) {
 	var opened atomic.Pointer[fullStore]
 	open := func() (objectstore.Ranged, error) {
 		if opened.Load() == nil {

@@ -14,12 +14,11 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/internal/stall"
-	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/storage/objectstore"
 )
 
 func TestDetached(t *testing.T) {
-	store, err := OpenDetached(config.Target{URL: t.TempDir()})
+	store, err := OpenDetached(objectstore.Target{URL: t.TempDir()})
 	must(t, err)
 	checkStore(t, store)
 }
@@ -29,7 +28,7 @@ func TestDetached_AbandonsABlockedSystemCall(t *testing.T) {
 	t.Parallel()
 	pipe := filepath.Join(t.TempDir(), "name")
 	must(t, syscall.Mkfifo(pipe, 0o600))
-	store, err := OpenDetached(config.Target{URL: filepath.Dir(pipe)})
+	store, err := OpenDetached(objectstore.Target{URL: filepath.Dir(pipe)})
 	must(t, err)
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
 	defer cancel()
@@ -43,7 +42,7 @@ func TestDetached_StartsWithoutItsCAFile(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ca, mounted := filepath.Join(t.TempDir(), "ca"), make(chan struct{})
 		defer stall.Intercept(ca, func() { <-mounted })()
-		cfg := config.Target{URL: "s3://bucket", Endpoint: "https://127.0.0.1:1", CAFile: ca}
+		cfg := objectstore.Target{URL: "s3://bucket", Endpoint: "https://127.0.0.1:1", CAFile: ca}
 		store, err := OpenDetached(cfg)
 		must(t, err)
 		close(mounted)

@@ -1,4 +1,4 @@
-// Package target opens the object store that a [config.Target] describes: a directory,
+// Package target opens the object store that a [objectstore.Target] describes: a directory,
 // or a bucket of an S3-compatible server.
 package target
 
@@ -10,7 +10,6 @@ import (
 
 	"github.com/minio/minio-go/v7"
 
-	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/storage/objectstore"
 )
 
@@ -24,10 +23,10 @@ const (
 
 // Open returns the store of a target. It does not contact the target, so a node can
 // start while the target is down.
-func Open(cfg config.Target) (objectstore.Store, error) { return OpenExclusive(cfg) }
+func Open(cfg objectstore.Target) (objectstore.Store, error) { return OpenExclusive(cfg) }
 
 // OpenRetrying is like Open, for a command that waits for the end of an outage.
-func OpenRetrying(cfg config.Target, retry Retry) (objectstore.Store, error) {
+func OpenRetrying(cfg objectstore.Target, retry Retry) (objectstore.Store, error) {
 	store, err := Open(cfg)
 	if bucket, ok := store.(*s3); ok {
 		bucket.retry = retry
@@ -36,7 +35,7 @@ func OpenRetrying(cfg config.Target, retry Retry) (objectstore.Store, error) {
 }
 
 // OpenExclusive is like Open, for a caller that needs conditional writes.
-func OpenExclusive(cfg config.Target) (objectstore.Exclusive, error) { return openFull(cfg) }
+func OpenExclusive(cfg objectstore.Target) (objectstore.Exclusive, error) { return openFull(cfg) }
 
 // fullStore is what both kinds of target implement.
 type fullStore interface {
@@ -44,7 +43,7 @@ type fullStore interface {
 	objectstore.Ranged
 }
 
-func openFull(cfg config.Target) (fullStore, error) {
+func openFull(cfg objectstore.Target) (fullStore, error) {
 	if err := cfg.Validate("target"); err != nil {
 		return nil, err
 	}
@@ -58,7 +57,7 @@ func openFull(cfg config.Target) (fullStore, error) {
 	return store, nil
 }
 
-func openS3(cfg config.Target, stall time.Duration) (*s3, error) {
+func openS3(cfg objectstore.Target, stall time.Duration) (*s3, error) {
 	endpoint, err := url.Parse(cmp.Or(cfg.Endpoint, amazonEndpoint))
 	if err != nil {
 		return nil, err

@@ -14,14 +14,14 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/storage/objectstore"
 )
 
 func openAt(t *testing.T, endpoint string) *s3 {
 	t.Helper()
 	t.Setenv("AWS_ACCESS_KEY_ID", "access")
 	t.Setenv("AWS_SECRET_ACCESS_KEY", "secret")
-	return open(t, config.Target{URL: "s3://bucket", Endpoint: endpoint, Region: "us-east-1"}).(*s3)
+	return open(t, objectstore.Target{URL: "s3://bucket", Endpoint: endpoint, Region: "us-east-1"}).(*s3)
 }
 
 // A reverse proxy responds with a plain 404 while it has no route to the S3 server.

@@ -15,7 +15,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/storage/objectstore"
 	"github.com/edgereel/edgereel/testkit/servers"
 )
@@ -92,7 +91,7 @@ func namesIn(t *testing.T, store objectstore.Store, prefix, after string) (names
 }
 
 // checkOutages interrupts a listing and a download for more requests than minio-go repeats.
-func checkOutages(t *testing.T, cfg config.Target) {
+func checkOutages(t *testing.T, cfg objectstore.Target) {
 	t.Helper()
 	proxy := servers.NewProxy(t, cfg)
 	store, content := open(t, proxy.Target).(*s3), randomBytes(4*wholeBytes)

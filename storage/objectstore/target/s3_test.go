@@ -18,7 +18,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/storage/objectstore"
 	"github.com/edgereel/edgereel/testkit/servers"
 	"github.com/edgereel/edgereel/testkit/tier"
@@ -57,7 +56,7 @@ func TestS3(t *testing.T) {
 	t.Run("versions", func(t *testing.T) { checkVersions(t, cfg) })
 }
 
-func checkCredentials(t *testing.T, cfg config.Target) {
+func checkCredentials(t *testing.T, cfg objectstore.Target) {
 	t.Helper()
 	cfg.CredentialsFile = filepath.Join(t.TempDir(), "credentials")
 	store := open(t, cfg)
@@ -86,7 +85,7 @@ func checkCredentials(t *testing.T, cfg config.Target) {
 	}))
 	defer agent.Close()
 	t.Setenv("AWS_CONTAINER_CREDENTIALS_FULL_URI", agent.URL)
-	wantContent(t, open(t, config.Target{URL: cfg.URL, Endpoint: cfg.Endpoint, IAMRole: true}), "credentials", []byte("x"))
+	wantContent(t, open(t, objectstore.Target{URL: cfg.URL, Endpoint: cfg.Endpoint, IAMRole: true}), "credentials", []byte("x"))
 
 	t.Setenv("AWS_ACCESS_KEY_ID", servers.AccessKey)
 	t.Setenv("AWS_SECRET_ACCESS_KEY", servers.SecretKey)
@@ -95,7 +94,7 @@ func checkCredentials(t *testing.T, cfg config.Target) {
 
 // checkFaults puts a TLS proxy in front of the server. It throttles every second write,
 // cuts the first download and stalls the second.
-func checkFaults(t *testing.T, cfg config.Target) {
+func checkFaults(t *testing.T, cfg objectstore.Target) {
 	t.Helper()
 	server, err := url.Parse(cfg.Endpoint)
 	must(t, err)

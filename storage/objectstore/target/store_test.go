@@ -14,7 +14,6 @@ import (
 	"testing/iotest"
 	"time"
 
-	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/storage/objectstore"
 )
 
@@ -25,7 +24,7 @@ func must(t *testing.T, err error) {
 	}
 }
 
-func open(t *testing.T, cfg config.Target) objectstore.Store {
+func open(t *testing.T, cfg objectstore.Target) objectstore.Store {
 	t.Helper()
 	store, err := Open(cfg)
 	must(t, err)
@@ -162,8 +161,8 @@ func checkUnavailable(t *testing.T, store objectstore.Store, advice string) {
 }
 
 func TestDirectory(t *testing.T) {
-	checkStore(t, open(t, config.Target{URL: t.TempDir()}))
-	checkUnavailable(t, open(t, config.Target{URL: filepath.Join(t.TempDir(), "unmounted")}), "create or mount it")
+	checkStore(t, open(t, objectstore.Target{URL: t.TempDir()}))
+	checkUnavailable(t, open(t, objectstore.Target{URL: filepath.Join(t.TempDir(), "unmounted")}), "create or mount it")
 }
 
 func TestDirectory_RemovesOnlyAbandonedUploads(t *testing.T) {
@@ -172,7 +171,7 @@ func TestDirectory_RemovesOnlyAbandonedUploads(t *testing.T) {
 		must(t, os.WriteFile(filepath.Join(dir, name), nil, 0o600))
 		must(t, os.Chtimes(filepath.Join(dir, name), time.Time{}, time.Now().Add(-age)))
 	}
-	must(t, open(t, config.Target{URL: dir}).Put(t.Context(), "new", strings.NewReader("x")))
+	must(t, open(t, objectstore.Target{URL: dir}).Put(t.Context(), "new", strings.NewReader("x")))
 	t.Chdir(dir)
 	if names, _ := filepath.Glob("*"); !slices.Equal(names, []string{".incoming-running", "new", "old"}) {
 		t.Errorf("the directory has %q", names)
@@ -180,7 +179,7 @@ func TestDirectory_RemovesOnlyAbandonedUploads(t *testing.T) {
 }
 
 func TestOpen_RejectsMistakes(t *testing.T) {
-	for _, cfg := range []config.Target{
+	for _, cfg := range []objectstore.Target{
 		{},
 		{URL: "https://127.0.0.1/bucket"},
 		{URL: "bucket", Endpoint: "https://127.0.0.1"},

@@ -11,12 +11,11 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/storage/objectstore"
 	"github.com/edgereel/edgereel/testkit/servers"
 )
 
-func checkVersions(t *testing.T, cfg config.Target) {
+func checkVersions(t *testing.T, cfg objectstore.Target) {
 	t.Helper()
 	cfg.URL += "-versions"
 	ctx, live := t.Context(), open(t, cfg).(*s3)
