@@ -15,6 +15,7 @@ import (
 	"github.com/anishathalye/porcupine"
 
 	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/testkit/tier"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -392,7 +393,7 @@ func checkJournals(t *testing.T, c *cluster, h *history) {
 	t.Helper()
 	for _, name := range c.names {
 		found := map[string]*wallet.Result{}
-		err := c.nodes[name].journal.Scan(1, 1<<62, func(r storage.Record) error {
+		err := c.nodes[name].journal.Scan(1, 1<<62, func(r journal.Record) error {
 			rec := WalletRecord(r)
 			if err := rec.Verify(); err != nil {
 				return err
@@ -422,7 +423,7 @@ func checkJournals(t *testing.T, c *cluster, h *history) {
 			if found[key] != nil {
 				t.Errorf("%s: key %s is in the ledger twice", name, key)
 			}
-			res.Hash = storage.ChainHash(r.Prev, r.Leaf)
+			res.Hash = journal.ChainHash(r.Prev, r.Leaf)
 			found[key] = res
 			return nil
 		})

@@ -12,7 +12,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/edgereel/edgereel/consensus/internal/strictraft"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -60,7 +60,7 @@ type Peers interface {
 	// Segment fetches a sealed journal segment from any voter that has it. ctx also
 	// applies to reading the result. After a failure Segment is called again and
 	// should try another voter.
-	Segment(ctx context.Context, shard uint32, voters []string, ref storage.SegmentRef) (io.ReadCloser, error)
+	Segment(ctx context.Context, shard uint32, voters []string, ref journal.SegmentRef) (io.ReadCloser, error)
 	// Healthy returns how long a node has been continuously healthy, or 0 if it is not
 	// healthy.
 	Healthy(node string) time.Duration
@@ -97,7 +97,7 @@ type Config struct {
 	Snapshots raft.SnapshotStore
 	// Transport addresses voters by name. The group closes it.
 	Transport raft.Transport
-	Journal   *storage.Journal
+	Journal   *journal.Journal
 	Peers     Peers
 	// Up reports whether a node counts toward the quorum during a membership change. A
 	// node with a full disk is up but not healthy: it votes, but should not lead. If

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/testkit/poll"
 	"github.com/edgereel/edgereel/testkit/tier"
 	"github.com/edgereel/edgereel/wallet"
@@ -77,12 +78,12 @@ func TestGroup_Stops(t *testing.T) {
 		"journal diverged": {
 			harm: func(t *testing.T, n *simNode) {
 				seq, hash := n.journal.Last()
-				if err := n.journal.Append([]storage.Record{{Epoch: 1, Seq: seq + 1, Prev: hash, Input: []byte{1}}}); err != nil {
+				if err := n.journal.Append([]journal.Record{{Epoch: 1, Seq: seq + 1, Prev: hash, Input: []byte{1}}}); err != nil {
 					t.Fatal(err)
 				}
 			},
 			check: func(err error) bool {
-				var diverged *storage.DivergenceError
+				var diverged *journal.DivergenceError
 				return errors.As(err, &diverged)
 			},
 		},

@@ -12,7 +12,7 @@ import (
 
 	"github.com/edgereel/edgereel/consensus/internal/busy"
 	"github.com/edgereel/edgereel/consensus/internal/strictraft"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -67,7 +67,7 @@ type machine struct {
 	// memory and records hold the output of the batch being applied. Raft's goroutine
 	// owns them.
 	memory  wallet.Memory
-	records []storage.Record
+	records []journal.Record
 
 	mu    sync.RWMutex
 	shard *wallet.Shard
@@ -230,14 +230,14 @@ func (m *machine) die(err error) error {
 	return m.fuse.err
 }
 
-func journalRecord(r wallet.Record) storage.Record {
-	return storage.Record{
+func journalRecord(r wallet.Record) journal.Record {
+	return journal.Record{
 		Epoch: r.Epoch, Seq: r.Seq, Prev: r.Prev, Leaf: r.Leaf, Salt: r.Salt, Input: r.Input, Result: r.Result,
 	}
 }
 
 // WalletRecord converts a journal record to a wallet.Record.
-func WalletRecord(r storage.Record) wallet.Record {
+func WalletRecord(r journal.Record) wallet.Record {
 	return wallet.Record{
 		Epoch: r.Epoch, Seq: r.Seq, Prev: r.Prev, Leaf: r.Leaf, Salt: r.Salt, Input: r.Input, Result: r.Result,
 	}

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	stalls "github.com/edgereel/edgereel/internal/stall"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 )
 
 // indexTimeout is how long the transfer of a page of the segment index may stall.
@@ -18,7 +18,7 @@ const indexTimeout = 5 * time.Second
 // IndexPeers is an optional extension of [Peers]. Without it, every snapshot lists all
 // journal segments.
 type IndexPeers interface {
-	// SegmentIndex calls [storage.Journal.ServeIndex] on another voter.
+	// SegmentIndex calls [journal.Journal.ServeIndex] on another voter.
 	SegmentIndex(ctx context.Context, shard uint32, voter string, request []byte) ([]byte, error)
 }
 
@@ -32,7 +32,7 @@ func (m *machine) repairJournal() {
 	}
 }
 
-// otherVoters is the journal's storage.SegmentSource. One goroutine uses it.
+// otherVoters is the journal's journal.SegmentSource. One goroutine uses it.
 type otherVoters struct {
 	machine *machine
 	// attempts counts the downloads of recently requested segments.
@@ -40,7 +40,7 @@ type otherVoters struct {
 }
 
 // Segment starts each retry with a different voter, in case one has a corrupt copy.
-func (o *otherVoters) Segment(ctx context.Context, ref storage.SegmentRef) (io.ReadCloser, error) {
+func (o *otherVoters) Segment(ctx context.Context, ref journal.SegmentRef) (io.ReadCloser, error) {
 	const remembered = 4096
 	if o.attempts == nil || len(o.attempts) > remembered {
 		o.attempts = map[uint64]int{}

@@ -16,6 +16,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/testkit/poll"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -153,7 +154,7 @@ func TestGroup_BootWithoutSegments(t *testing.T) {
 		c.restart(lost.name)
 		leader.must(deposit(id, "more", 1))
 		c.agree()
-		var missing *storage.MissingError
+		var missing *journal.MissingError
 		if _, err := lost.journal.Get(1); !errors.As(err, &missing) {
 			t.Errorf("reading a segment that no voter has supplied: %v", err)
 		}

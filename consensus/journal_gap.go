@@ -7,7 +7,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -29,9 +29,9 @@ const stopSpanMS = 5000
 //
 // The replica must not be open. The check takes as long as a startup, or twice as long
 // if there is a mismatch.
-func BehindGap(logs raft.LogStore, snapshots raft.SnapshotStore, journal *storage.Journal) ([]storage.Record, error) {
-	r := dryReplay{logs, snapshots, journal}
-	if last, _ := journal.Last(); last == 0 {
+func BehindGap(logs raft.LogStore, snapshots raft.SnapshotStore, j *journal.Journal) ([]journal.Record, error) {
+	r := dryReplay{logs, snapshots, j}
+	if last, _ := j.Last(); last == 0 {
 		return nil, nil
 	}
 	gap, err := r.run(func(*raft.Log, uint64) (bool, error) { return true, nil })
@@ -56,9 +56,9 @@ func BehindGap(logs raft.LogStore, snapshots raft.SnapshotStore, journal *storag
 	if err != nil {
 		return nil, fmt.Errorf("entry %d produces records that differ from the journal, and no gap explains it: %w", gap.Index, err)
 	}
-	var wrong []storage.Record
-	for last, _ := journal.Last(); from <= last; from++ {
-		rec, err := journal.Get(from)
+	var wrong []journal.Record
+	for last, _ := j.Last(); from <= last; from++ {
+		rec, err := j.Get(from)
 		if err != nil {
 			return nil, fmt.Errorf("read the journal's end: %w", err)
 		}
@@ -71,7 +71,7 @@ func BehindGap(logs raft.LogStore, snapshots raft.SnapshotStore, journal *storag
 type dryReplay struct {
 	logs      raft.LogStore
 	snapshots raft.SnapshotStore
-	journal   *storage.Journal
+	journal   *journal.Journal
 }
 
 // run replays the log from the newest snapshot to the end of the journal. It returns

@@ -8,7 +8,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -18,19 +18,19 @@ type Offline struct {
 	// Shard may be read. Only Apply changes it.
 	Shard *wallet.Shard
 
-	journal *storage.Journal
+	journal *journal.Journal
 	memory  wallet.Memory
-	records []storage.Record
+	records []journal.Record
 }
 
 // NewOffline returns an empty shard. The journal must be empty or nil.
-func NewOffline(journal *storage.Journal) *Offline {
+func NewOffline(journal *journal.Journal) *Offline {
 	return &Offline{Shard: wallet.New(), journal: journal}
 }
 
 // OpenOffline loads a shard's snapshot and resets the journal to it. Sealed segments can be
 // installed before or afterwards. If journal is nil, records are discarded.
-func OpenOffline(snapshot io.Reader, journal *storage.Journal) (*Offline, error) {
+func OpenOffline(snapshot io.Reader, journal *journal.Journal) (*Offline, error) {
 	o := &Offline{journal: journal}
 	img, err := readImage(snapshot, func(r io.Reader) (err error) {
 		o.Shard, err = wallet.RestoreFrom(r)

@@ -9,7 +9,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -17,7 +17,7 @@ import (
 // stop by fatal.
 func testMachine(t *testing.T) (m *machine, fatal *error) {
 	t.Helper()
-	j, err := storage.OpenJournal(storage.JournalConfig{Dir: t.TempDir(), Shard: testShard, SegmentRecords: 4})
+	j, err := journal.Open(journal.Config{Dir: t.TempDir(), Shard: testShard, SegmentRecords: 4})
 	if err != nil {
 		t.Fatal(err)
 	}

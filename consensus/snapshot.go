@@ -11,7 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/edgereel/edgereel/consensus/internal/strictraft"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -19,7 +19,7 @@ import (
 // are applied. The journal needs no such view: its existing records never change, so
 // Persist can read them later.
 type snapshot struct {
-	journal *storage.Journal
+	journal *journal.Journal
 	frozen  *wallet.Frozen
 	// listSegments is set if other replicas cannot fetch the segment index.
 	listSegments bool

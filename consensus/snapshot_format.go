@@ -9,7 +9,7 @@ import (
 	"hash/crc32"
 	"io"
 
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 )
 
 // Versions of the snapshot format. A shard writes format 2 once ledger version 3 is
@@ -45,7 +45,7 @@ const (
 //     uint32 length each, ending with an empty chunk;
 //   - the CRC-32C of all preceding bytes.
 type image struct {
-	segments []storage.SegmentRef
+	segments []journal.SegmentRef
 	tail     []byte
 }
 
@@ -191,7 +191,7 @@ func readBody(in io.Reader, shard func(io.Reader) error) (image, error) {
 		if err := fill(in, b[:]); err != nil {
 			return image{}, err
 		}
-		ref := storage.SegmentRef{
+		ref := journal.SegmentRef{
 			First: binary.BigEndian.Uint64(b[:]), Last: binary.BigEndian.Uint64(b[8:]), Bytes: int64(binary.BigEndian.Uint64(b[16:])),
 		}
 		copy(ref.Digest[:], b[24:])

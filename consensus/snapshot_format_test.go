@@ -13,7 +13,7 @@ import (
 	"testing"
 	"testing/iotest"
 
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 )
 
 var update = flag.Bool("update", false, "write the golden files anew")
@@ -21,7 +21,7 @@ var update = flag.Bool("update", false, "write the golden files anew")
 func testImage() image {
 	return image{
 		tail:     []byte("the tail"),
-		segments: []storage.SegmentRef{{First: 1, Last: 64, Bytes: 1000, Digest: [32]byte{1}}, {First: 65, Last: 128, Bytes: 1001, Digest: [32]byte{2}}},
+		segments: []journal.SegmentRef{{First: 1, Last: 64, Bytes: 1000, Digest: [32]byte{1}}, {First: 65, Last: 128, Bytes: 1001, Digest: [32]byte{2}}},
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/testkit/poll"
 	"github.com/edgereel/edgereel/testkit/tier"
 	"github.com/edgereel/edgereel/wallet"
@@ -122,7 +123,7 @@ func TestGroup_AnchorRenewed(t *testing.T) {
 			t.Errorf("shard time is off by %s", off)
 		}
 		anchors := 0
-		err := leader.journal.Scan(1, 1<<62, func(r storage.Record) error {
+		err := leader.journal.Scan(1, 1<<62, func(r journal.Record) error {
 			op, err := wallet.DecodeOp(r.Input)
 			if _, ok := op.(*wallet.Clock); ok {
 				anchors++

@@ -13,7 +13,7 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/node"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/testkit/pools"
 	"github.com/edgereel/edgereel/testkit/tier"
 	"github.com/edgereel/edgereel/transport/simnet"
@@ -154,12 +154,12 @@ func TestJackpot_DisplayNamesReachPlayersButNoJournal(t *testing.T) {
 		profiles := 0
 		for _, n := range c.nodes {
 			for _, shard := range n.Shards() {
-				journal := n.Journal(shard)
-				if journal == nil {
+				j := n.Journal(shard)
+				if j == nil {
 					continue
 				}
-				last, _ := journal.Last()
-				must(c.T, journal.Scan(1, last, func(r storage.Record) error {
+				last, _ := j.Last()
+				must(c.T, j.Scan(1, last, func(r journal.Record) error {
 					if profile, err := wallet.DecodeOperator(r.Input); err == nil && len(profile.Jackpots()) > 0 {
 						if profiles++; wallet.VersionOf(profile) > 8 {
 							c.Errorf("a verifier of v0.5.0 cannot read record %d of shard %d: %+v", r.Seq, shard, profile.Settings)

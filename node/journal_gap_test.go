@@ -14,6 +14,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/testkit/loopback"
 	"github.com/edgereel/edgereel/testkit/poll"
 	"github.com/edgereel/edgereel/testkit/tier"
@@ -32,18 +33,18 @@ func (c *cluster) rejournal(t *testing.T, i int, as func(entry []byte) []byte) {
 	t.Helper()
 	store, err := storage.Open(storage.Config{Dir: c.configs[i].Data, Cluster: cluster1, Node: c.configs[i].Node})
 	must(t, err)
-	journal, err := storage.OpenJournal(storage.JournalConfig{Dir: store.JournalDir(gapShard), Shard: gapShard, SegmentRecords: 32})
+	j, err := journal.Open(journal.Config{Dir: store.JournalDir(gapShard), Shard: gapShard, SegmentRecords: 32})
 	must(t, err)
-	defer func() { must(t, errors.Join(journal.Close(), store.Close())) }()
+	defer func() { must(t, errors.Join(j.Close(), store.Close())) }()
 	shard, logs, cut := wallet.New(), store.Group(gapShard), uint64(0)
 	for index := uint64(1); cut == 0 || shard.Head().Seq == cut; index++ {
 		var l raft.Log
 		must(t, logs.GetLog(index, &l))
 		if cut == 0 && bytes.Contains(l.Data, []byte(gapID)) {
 			cut = shard.Head().Seq
-			segments, tail, err := journal.At(cut)
+			segments, tail, err := j.At(cut)
 			must(t, err)
-			must(t, journal.ResetTo(segments, tail))
+			must(t, j.ResetTo(segments, tail))
 			l.Data = as(l.Data)
 		}
 		if l.Type != raft.LogCommand || l.Data == nil {
@@ -52,7 +53,7 @@ func (c *cluster) rejournal(t *testing.T, i int, as func(entry []byte) []byte) {
 		out, err := shard.Apply(l.Data)
 		must(t, err)
 		for _, r := range out.Records {
-			must(t, journal.Append([]storage.Record{{Epoch: r.Epoch, Seq: r.Seq, Prev: r.Prev, Leaf: r.Leaf, Salt: r.Salt, Input: r.Input, Result: r.Result}}))
+			must(t, j.Append([]journal.Record{{Epoch: r.Epoch, Seq: r.Seq, Prev: r.Prev, Leaf: r.Leaf, Salt: r.Salt, Input: r.Input, Result: r.Result}}))
 		}
 	}
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/edgereel/edgereel/node/rounds/previewdraws"
 	"github.com/edgereel/edgereel/node/telemetry"
 	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/transport"
 	"github.com/edgereel/edgereel/transport/sockets"
 )
@@ -182,5 +183,5 @@ type Options struct {
 	OnJackpotStep func(ctx context.Context, step string, shard uint32)
 	// OnStore, if set, receives the open store and journals, so that a simulation can
 	// crash them.
-	OnStore func(*storage.Store, map[uint32]*storage.Journal)
+	OnStore func(*storage.Store, map[uint32]*journal.Journal)
 }

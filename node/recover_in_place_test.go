@@ -18,6 +18,7 @@ import (
 	"github.com/edgereel/edgereel/node/recovery/rebuild"
 	"github.com/edgereel/edgereel/node/trust/keystore"
 	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/testkit/loopback"
 	"github.com/edgereel/edgereel/testkit/poll"
 	"github.com/edgereel/edgereel/testkit/tier"
@@ -56,7 +57,7 @@ func checkLostSegmentReported(t *testing.T, intact config.Config) {
 		}
 		rewrite(t, filepath.Join(dir, "00000000000000000001.seg"), flip(func(b []byte) int { return len(b) - 10 }))
 		if tc.started { // a start of the node sets the segment aside
-			journal, err := storage.OpenJournal(storage.JournalConfig{Dir: dir, Shard: 2, SegmentRecords: 32, SetAside: true})
+			journal, err := journal.Open(journal.Config{Dir: dir, Shard: 2, SegmentRecords: 32, SetAside: true})
 			must(t, err)
 			must(t, journal.Close())
 		}

@@ -7,7 +7,7 @@ import (
 	"github.com/edgereel/edgereel/node/history"
 	"github.com/edgereel/edgereel/node/mesh/membership"
 	"github.com/edgereel/edgereel/node/shards/replica"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 )
 
 func (n *Node) startHistory() {
@@ -16,7 +16,7 @@ func (n *Node) startHistory() {
 		Boundary: n.boundary, Roots: n.rootsCovered, RootsSeq: n.rootsSeq,
 		Report: n.tel.Metrics.History, KeyFiles: n.listKeyFiles,
 		LacksKeys: func(shard uint32) bool { return n.lacksKeys(n.replicas.Get(shard)) }, Log: n.log,
-		Journal: func(shard uint32) *storage.Journal {
+		Journal: func(shard uint32) *journal.Journal {
 			if r := n.replicas.Get(shard); r != nil {
 				return r.Journal
 			}
@@ -51,6 +51,6 @@ func (n *Node) allowHistory(sizeBytes int64) error {
 	return nil
 }
 
-func (n *Node) writeOffs(shard uint32) []storage.WriteOff {
+func (n *Node) writeOffs(shard uint32) []journal.WriteOff {
 	return n.keys.View().Record().WriteOffsOf(shard)
 }

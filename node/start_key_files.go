@@ -9,8 +9,8 @@ import (
 	"github.com/edgereel/edgereel/node/mesh/membership"
 	"github.com/edgereel/edgereel/node/shards/keyfiles"
 	"github.com/edgereel/edgereel/node/shards/replica"
-	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/storage/blobs"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -48,7 +48,7 @@ func (n *Node) lacksKeys(r *replica.Replica) bool {
 	return keeper != nil && !keeper.Ready()
 }
 
-func (n *Node) listKeyFiles(shard uint32) (count uint64, missing storage.Ranges) {
+func (n *Node) listKeyFiles(shard uint32) (count uint64, missing journal.Ranges) {
 	if keeper := n.keyKeeper(n.replicas.Get(shard)); keeper != nil {
 		return keeper.List()
 	}

@@ -17,7 +17,7 @@ import (
 	"github.com/edgereel/edgereel/node/shards/datadir"
 	"github.com/edgereel/edgereel/node/shards/replica"
 	"github.com/edgereel/edgereel/node/trust/keystore"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 )
 
 const (
@@ -80,7 +80,7 @@ func (n *Node) rootsSeq(shard uint32) (uint64, error) {
 func (n *Node) gaps(shard uint32) (found []tree.Gap) {
 	for _, p := range n.keys.View().Record().Placeholders {
 		if p.Shard == shard {
-			gap := tree.Gap{Range: storage.Range{First: p.FromSeq, Last: p.ToSeq}}
+			gap := tree.Gap{Range: journal.Range{First: p.FromSeq, Last: p.ToSeq}}
 			copy(gap.Chain[:], p.Chain)
 			found = append(found, gap)
 		}

@@ -13,7 +13,7 @@ import (
 	"github.com/edgereel/edgereel/node/shards/datadir"
 	"github.com/edgereel/edgereel/node/shards/placement"
 	"github.com/edgereel/edgereel/node/shards/replica"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 )
 
 // replicaHost connects replicas to the rest of the node as they open and close. It is used
@@ -52,7 +52,7 @@ func (n *Node) openReplicas(freeSlots []int) (follow func(), err error) {
 	h.publish()
 	n.gate.Seal()
 	if n.opts.OnStore != nil {
-		journals := map[uint32]*storage.Journal{}
+		journals := map[uint32]*journal.Journal{}
 		for _, r := range n.replicas.All() {
 			journals[r.Shard] = r.Journal
 		}
@@ -96,13 +96,13 @@ func (h *replicaHost) open(shard placement.Shard) error {
 	r, err := h.manager.OpenShard(replica.ShardConfig{
 		Shard: shard.ID, Voters: shard.Voters, Join: !shard.Votes(h.cfg.Node) || shard.Joins(h.cfg.Node),
 		Founded: !shard.Creating && (shard.Added() || h.placement.Now().Recorded()),
-		Journal: storage.JournalConfig{
+		Journal: journal.Config{
 			SegmentRecords: h.opts.SegmentRecords, Archive: datadir.ArchiveDir(h.cfg.Storage.Archive.Folder, shard.ID), ArchiveStore: h.archive.Shard(shard.ID),
 			Origin:    h.origin.Shard(shard.ID),
 			Room:      h.disk.AllowSegment,
-			OnDamage:  func(storage.SegmentRef) { h.tel.Metrics.SegmentDamaged() },
-			WriteOffs: func() []storage.WriteOff { return h.writeOffs(shard.ID) },
-			Boundary:  func() storage.Boundary { return h.boundary(shard.ID) },
+			OnDamage:  func(journal.SegmentRef) { h.tel.Metrics.SegmentDamaged() },
+			WriteOffs: func() []journal.WriteOff { return h.writeOffs(shard.ID) },
+			Boundary:  func() journal.Boundary { return h.boundary(shard.ID) },
 		},
 		Group: func(r *replica.Replica) consensus.Config {
 			comparer = &repair.Comparer{
@@ -210,7 +210,7 @@ func (h *replicaHost) watchDisk(groups []*consensus.Group, others []*consensus.M
 
 // Journal returns the journal of this node's replica of a shard, or nil if it has none. Like
 // [Node.Group], it is meant for simulations.
-func (n *Node) Journal(shard uint32) *storage.Journal {
+func (n *Node) Journal(shard uint32) *journal.Journal {
 	if r := n.replicas.Get(shard); r != nil {
 		return r.Journal
 	}

@@ -6,7 +6,7 @@ import (
 
 	"github.com/edgereel/edgereel/node/history"
 	"github.com/edgereel/edgereel/node/history/retention"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 )
 
 type (
@@ -38,7 +38,7 @@ func (n *Node) serveRetention(c meshCall) ([]byte, error) {
 	return nil, errors.New("the node is starting")
 }
 
-func (n *Node) boundary(shard uint32) storage.Boundary {
+func (n *Node) boundary(shard uint32) journal.Boundary {
 	return n.keys.View().Record().Retention.BoundaryOf(shard)
 }
 

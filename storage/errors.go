@@ -2,7 +2,6 @@ package storage
 
 import (
 	"errors"
-	"fmt"
 	"os"
 
 	"github.com/edgereel/edgereel/internal/durable"
@@ -32,8 +31,6 @@ var (
 	// ErrFailed is returned for every write after a failed commit or fsync. The write
 	// that failed may still have reached the disk.
 	ErrFailed = disk.ErrFailed
-	// ErrNotFound means that the journal has no record with that sequence number.
-	ErrNotFound = disk.ErrNotFound
 	// ErrMiddle means that a DeleteRange would leave a gap in the log.
 	ErrMiddle = disk.ErrMiddle
 	// ErrTermBack is the fatal error for an attempt to lower a stored Raft term.
@@ -44,6 +41,8 @@ type (
 	// DamageError reports the location of corrupt data. The node must not keep using
 	// the file. Restore it, or let the node rejoin as a new member.
 	DamageError = disk.DamageError
+	// Report describes the verification and recovery done on open.
+	Report = disk.Report
 	// Observer is notified of every commit.
 	Observer = disk.Observer
 	// CommitFunc wraps a commit so that tests can delay or fail it.
@@ -51,11 +50,16 @@ type (
 	// FS is a directory that holds a log or snapshots. Package memfs has an
 	// implementation that simulates power loss.
 	FS = disk.FS
+	// Tree is an FS that has subdirectories.
+	Tree = disk.Tree
 	// File is an open file of an FS.
 	File = disk.File
 	// Dir implements FS with an operating system directory.
 	Dir = disk.Dir
 )
+
+// IsDamage reports whether err means that stored data is corrupt or unreadable.
+func IsDamage(err error) bool { return disk.IsDamage(err) }
 
 // WriteFileAtomic replaces path by data so that after a crash the file holds
 // either the old bytes or the new ones, and returns when the new ones are
@@ -71,16 +75,3 @@ func FreeBytes(dir string) (free, size uint64, err error) { return disk.Free(dir
 
 // SyncDir makes the directory entries of dir durable.
 func SyncDir(dir string) error { return durable.SyncDir(dir) }
-
-// DivergenceError means that a new record conflicts with one already in the journal.
-// The replicas have diverged, and this one must halt.
-type DivergenceError struct {
-	Shard  uint32
-	Seq    uint64
-	Reason string
-}
-
-// Error implements error.
-func (e *DivergenceError) Error() string {
-	return fmt.Sprintf("journal of shard %d diverges at sequence %d: %s", e.Shard, e.Seq, e.Reason)
-}

@@ -11,6 +11,8 @@ import (
 	"github.com/hashicorp/raft"
 	"go.etcd.io/bbolt"
 	bolterrors "go.etcd.io/bbolt/errors"
+
+	"github.com/edgereel/edgereel/storage/internal/disk"
 )
 
 const (
@@ -217,7 +219,7 @@ func (g *Group) encode(logs []*raft.Log) ([]encoded, int, error) {
 		rec := buf[start:len(buf):len(buf)]
 		recs[i] = encoded{log: *l, rec: rec}
 		// The cache must not alias the caller's buffers.
-		data := rec[logHeaderSize : len(rec)-crcSize]
+		data := rec[logHeaderSize : len(rec)-disk.CRCSize]
 		recs[i].log.Data, recs[i].log.Extensions = nil, nil
 		if n := len(l.Data); n > 0 {
 			recs[i].log.Data = data[:n:n]
@@ -275,7 +277,7 @@ func (g *Group) append(recs []encoded, total int) (more bool, err error) {
 // putRange stores the log's first and last index. Only the writer goroutine calls it.
 func (g *Group) putRange(gb *bbolt.Bucket, r logRange) error {
 	g.disk = r
-	return gb.Put([]byte(keyRange), seal(groupBucket(g.id)+"/"+keyRange, r.encode()))
+	return gb.Put([]byte(keyRange), disk.Seal(groupBucket(g.id)+"/"+keyRange, r.encode()))
 }
 
 // bucket returns the group's bucket, creating it on the first write. Only the writer

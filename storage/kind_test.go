@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/edgereel/edgereel/storage/internal/disk"
 )
 
 // TestLogKind_IsRecorded: a folder keeps the kind it was made with, whatever the
@@ -76,7 +78,7 @@ func TestIdentity_Golden(t *testing.T) {
 		if err != nil || back.log != kind || back.node != "n1" || len(back.groups) != 2 {
 			t.Errorf("%v is read as %+v, %v", kind, back, err)
 		}
-		if _, err := unseal(keyIdentity, b); errors.Is(err, ErrNewerFormat) != (kind == LogSegments) {
+		if _, err := disk.Unseal(keyIdentity, b); errors.Is(err, ErrNewerFormat) != (kind == LogSegments) {
 			t.Errorf("an older build reads %v: %v", kind, err)
 		}
 	}

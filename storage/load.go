@@ -7,6 +7,8 @@ import (
 	"io"
 	"slices"
 	"strconv"
+
+	"github.com/edgereel/edgereel/storage/internal/disk"
 )
 
 // Names inside node.db.
@@ -84,7 +86,7 @@ func (l *loaded) visit(path []string, key, value []byte) error {
 		}
 		return l.visitLog(id, g, key, value)
 	}
-	payload, err := unseal(path[0]+"/"+string(key), value)
+	payload, err := disk.Unseal(path[0]+"/"+string(key), value)
 	if err == nil {
 		switch string(key) {
 		case keyRange:
@@ -126,7 +128,7 @@ func (l *loaded) visitNode(key string, value []byte) error {
 		l.identity, err = decodeIdentity(value)
 	case keyMarks:
 		var payload []byte
-		if payload, err = unseal(key, value); err == nil {
+		if payload, err = disk.Unseal(key, value); err == nil {
 			l.marks, err = decodeTable(payload)
 		}
 	default:

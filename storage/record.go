@@ -4,12 +4,13 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"maps"
 	"slices"
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/edgereel/edgereel/storage/internal/disk"
 )
 
 // Versions and sizes of the records in node.db; FORMAT.md lists the offsets.
@@ -17,24 +18,9 @@ const (
 	formatVersion   = 1
 	logVersion      = 1
 	logHeaderSize   = 34
-	crcSize         = 4
 	maxRecordBytes  = 64 << 20
 	maxKeyValueSize = 1 << 20
 )
-
-var (
-	castagnoli     = crc32.MakeTable(crc32.Castagnoli)
-	errBadCRC      = errors.New("checksum does not match")
-	errShortRecord = errors.New("record is too short")
-)
-
-// groupCRC returns a checksum of the group ID and b, so that data found under the
-// wrong group is rejected.
-func groupCRC(group uint32, b []byte) uint32 {
-	var id [4]byte
-	binary.BigEndian.PutUint32(id[:], group)
-	return crc32.Update(crc32.Checksum(id[:], castagnoli), castagnoli, b)
-}
 
 func appendLog(dst []byte, group uint32, l *raft.Log) []byte {
 	start := len(dst)
@@ -50,21 +36,21 @@ func appendLog(dst []byte, group uint32, l *raft.Log) []byte {
 	dst = binary.BigEndian.AppendUint32(dst, uint32(len(l.Extensions)))
 	dst = append(dst, l.Data...)
 	dst = append(dst, l.Extensions...)
-	return binary.BigEndian.AppendUint32(dst, groupCRC(group, dst[start:]))
+	return binary.BigEndian.AppendUint32(dst, disk.GroupCRC(group, dst[start:]))
 }
 
 func logSize(l *raft.Log) int {
-	return logHeaderSize + len(l.Data) + len(l.Extensions) + crcSize
+	return logHeaderSize + len(l.Data) + len(l.Extensions) + disk.CRCSize
 }
 
 // decodeLog checks a record and decodes it; Data and Extensions alias b.
 func decodeLog(b []byte, group uint32, index uint64) (raft.Log, error) {
-	if len(b) < logHeaderSize+crcSize {
-		return raft.Log{}, errShortRecord
+	if len(b) < logHeaderSize+disk.CRCSize {
+		return raft.Log{}, disk.ErrShortRecord
 	}
-	body, sum := b[:len(b)-crcSize], binary.BigEndian.Uint32(b[len(b)-crcSize:])
-	if groupCRC(group, body) != sum {
-		return raft.Log{}, errBadCRC
+	body, sum := b[:len(b)-disk.CRCSize], binary.BigEndian.Uint32(b[len(b)-disk.CRCSize:])
+	if disk.GroupCRC(group, body) != sum {
+		return raft.Log{}, disk.ErrBadCRC
 	}
 	if b[0] != logVersion {
 		return raft.Log{}, fmt.Errorf("log record has version %d: %w", b[0], ErrNewerFormat)
@@ -99,40 +85,6 @@ func decodeLog(b []byte, group uint32, index uint64) (raft.Log, error) {
 // cannot open the directory. Directories that use LogBolt keep version 1.
 const identityVersion = 2
 
-// seal encodes a value as version, payload and CRC32C. The checksum also covers place,
-// which is the value's key or file name, so a value stored in the wrong location is
-// rejected.
-func seal(place string, payload []byte) []byte { return sealAs(formatVersion, place, payload) }
-
-func sealAs(version byte, place string, payload []byte) []byte {
-	b := make([]byte, 0, 1+len(payload)+crcSize)
-	b = append(append(b, version), payload...)
-	return append(b, sealSum(place, b)...)
-}
-
-func sealSum(place string, b []byte) []byte {
-	return binary.BigEndian.AppendUint32(nil, crc32.Update(crc32.Checksum([]byte(place), castagnoli), castagnoli, b))
-}
-
-func unseal(place string, b []byte) ([]byte, error) {
-	_, payload, err := unsealUpTo(formatVersion, place, b)
-	return payload, err
-}
-
-func unsealUpTo(known byte, place string, b []byte) (version byte, payload []byte, err error) {
-	if len(b) < 1+crcSize {
-		return 0, nil, errShortRecord
-	}
-	body := b[:len(b)-crcSize]
-	if string(sealSum(place, body)) != string(b[len(body):]) {
-		return 0, nil, errBadCRC
-	}
-	if body[0] > known {
-		return 0, nil, fmt.Errorf("record has version %d, this build knows %d: %w", body[0], known, ErrNewerFormat)
-	}
-	return body[0], body[1:], nil
-}
-
 // identity records the cluster and node that own the data directory.
 type identity struct {
 	boot    uint64
@@ -145,15 +97,15 @@ type identity struct {
 // seal encodes the identity in the oldest version that can represent it.
 func (id identity) seal() []byte {
 	if id.log == LogBolt {
-		return seal(keyIdentity, id.encode())
+		return disk.Seal(keyIdentity, id.encode())
 	}
-	return sealAs(identityVersion, keyIdentity, append(id.encode(), byte(id.log)))
+	return disk.SealAs(identityVersion, keyIdentity, append(id.encode(), byte(id.log)))
 }
 
 func (id identity) encode() []byte {
 	b := binary.BigEndian.AppendUint64(nil, id.boot)
-	b = appendBytes(b, []byte(id.cluster))
-	b = appendBytes(b, []byte(id.node))
+	b = disk.AppendBytes(b, []byte(id.cluster))
+	b = disk.AppendBytes(b, []byte(id.node))
 	b = binary.BigEndian.AppendUint32(b, uint32(len(id.groups)))
 	for _, g := range id.groups {
 		b = binary.BigEndian.AppendUint32(b, g)
@@ -162,24 +114,24 @@ func (id identity) encode() []byte {
 }
 
 func decodeIdentity(sealed []byte) (identity, error) {
-	version, b, err := unsealUpTo(identityVersion, keyIdentity, sealed)
+	version, b, err := disk.UnsealUpTo(identityVersion, keyIdentity, sealed)
 	if err != nil {
 		return identity{}, err
 	}
-	d := decoder{b: b}
-	id := identity{boot: d.uint64(), cluster: string(d.bytes()), node: string(d.bytes()), log: LogBolt}
-	for n := d.uint32(); n > 0 && !d.bad; n-- {
-		id.groups = append(id.groups, d.uint32())
+	d := disk.Decoder{Rest: b}
+	id := identity{boot: d.Uint64(), cluster: string(d.Bytes()), node: string(d.Bytes()), log: LogBolt}
+	for n := d.Uint32(); n > 0 && !d.Bad; n-- {
+		id.groups = append(id.groups, d.Uint32())
 	}
 	if version == identityVersion {
-		if p := d.take(1); p != nil {
+		if p := d.Take(1); p != nil {
 			id.log = LogKind(p[0])
 		}
-		if !d.bad && id.log != LogSegments {
+		if !d.Bad && id.log != LogSegments {
 			return identity{}, fmt.Errorf("kind of log %d is not known to this build: %w", id.log, ErrNewerFormat)
 		}
 	}
-	return id, d.finish()
+	return id, d.Finish()
 }
 
 // logRange holds the first and last index of a log. Both are 0 if the log is empty.
@@ -191,9 +143,9 @@ func (r logRange) encode() []byte {
 }
 
 func decodeRange(b []byte) (logRange, error) {
-	d := decoder{b: b}
-	r := logRange{first: d.uint64(), last: d.uint64()}
-	if err := d.finish(); err != nil {
+	d := disk.Decoder{Rest: b}
+	r := logRange{first: d.Uint64(), last: d.Uint64()}
+	if err := d.Finish(); err != nil {
 		return logRange{}, err
 	}
 	if (r.first == 0) != (r.last == 0) || r.first > r.last {
@@ -207,69 +159,17 @@ func (r logRange) has(index uint64) bool { return r.first != 0 && index >= r.fir
 func encodeTable(m map[string][]byte) []byte {
 	b := binary.BigEndian.AppendUint32(nil, uint32(len(m)))
 	for _, k := range slices.Sorted(maps.Keys(m)) {
-		b = appendBytes(appendBytes(b, []byte(k)), m[k])
+		b = disk.AppendBytes(disk.AppendBytes(b, []byte(k)), m[k])
 	}
 	return b
 }
 
 func decodeTable(b []byte) (map[string][]byte, error) {
-	d := decoder{b: b}
+	d := disk.Decoder{Rest: b}
 	m := make(map[string][]byte)
-	for n := d.uint32(); n > 0 && !d.bad; n-- {
-		k := string(d.bytes())
-		m[k] = slices.Clone(d.bytes())
+	for n := d.Uint32(); n > 0 && !d.Bad; n-- {
+		k := string(d.Bytes())
+		m[k] = slices.Clone(d.Bytes())
 	}
-	return m, d.finish()
-}
-
-func appendBytes(dst, b []byte) []byte {
-	return append(binary.BigEndian.AppendUint32(dst, uint32(len(b))), b...)
-}
-
-// decoder reads big-endian fields. Once the input has run out, every read returns
-// zero, and finish returns an error.
-type decoder struct {
-	b   []byte
-	bad bool
-}
-
-func (d *decoder) take(n int) []byte {
-	if d.bad || n < 0 || len(d.b) < n {
-		d.bad = true
-		return nil
-	}
-	p := d.b[:n:n]
-	d.b = d.b[n:]
-	return p
-}
-
-func (d *decoder) uint32() uint32 {
-	if p := d.take(4); p != nil {
-		return binary.BigEndian.Uint32(p)
-	}
-	return 0
-}
-
-func (d *decoder) uint64() uint64 {
-	if p := d.take(8); p != nil {
-		return binary.BigEndian.Uint64(p)
-	}
-	return 0
-}
-
-func (d *decoder) bytes() []byte { return d.take(int(d.uint32())) }
-
-func (d *decoder) hash() (h [32]byte) {
-	copy(h[:], d.take(32))
-	return h
-}
-
-func (d *decoder) finish() error {
-	if d.bad {
-		return errShortRecord
-	}
-	if len(d.b) != 0 {
-		return fmt.Errorf("%d bytes too many in record", len(d.b))
-	}
-	return nil
+	return m, d.Finish()
 }

@@ -6,10 +6,10 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"syscall"
 
 	"github.com/edgereel/edgereel/internal/durable"
 	"github.com/edgereel/edgereel/internal/filelock"
+	"github.com/edgereel/edgereel/storage/internal/disk"
 )
 
 // anewName is the lock file of OpenAnew. Its content records the progress. anewBegun
@@ -20,12 +20,6 @@ const (
 	anewBegun = "begun\n"
 	anewMoved = "moved\n"
 )
-
-// IsDamage reports whether err means that stored data is corrupt or unreadable.
-func IsDamage(err error) bool {
-	var damage *DamageError
-	return errors.As(err, &damage) || errors.Is(err, syscall.EIO)
-}
 
 // BegunAnew reports whether a call to OpenAnew was interrupted. If so, OpenAnew must
 // complete before Open may be called.
@@ -123,7 +117,7 @@ func moveStore(dir string, stage *os.File, again bool) (kept string, err error) 
 		}
 	}
 	for n := 1; err == nil; n++ {
-		kept = filepath.Join(dir, damagedName, fmt.Sprint(n))
+		kept = filepath.Join(dir, disk.DamagedName, fmt.Sprint(n))
 		if _, err = os.Stat(kept); errors.Is(err, fs.ErrNotExist) {
 			err = durable.MakeDirs(kept)
 			break

@@ -5,6 +5,9 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/edgereel/edgereel/storage/internal/disk"
+	"github.com/edgereel/edgereel/storage/internal/logtest"
 )
 
 // A disk that is away for a moment looks like a damaged one. A start that meanwhile began
@@ -49,8 +52,8 @@ func TestOpenAnew_Interrupted(t *testing.T) {
 		t.Fatal(err)
 	}
 	path := filepath.Join(cfg.Dir, nodeFileName)
-	damageAt(t, path, 16+3)
-	damageAt(t, path, os.Getpagesize()+16+3)
+	logtest.DamageAt(t, path, 16+3)
+	logtest.DamageAt(t, path, os.Getpagesize()+16+3)
 	died := errors.New("died")
 	for range 2 {
 		if _, kept, err := OpenAnew(cfg, func(*Store) error { return died }); !errors.Is(err, died) || kept == "" || !BegunAnew(cfg.Dir) {
@@ -65,7 +68,7 @@ func TestOpenAnew_Interrupted(t *testing.T) {
 	if joins, _ := s.Mark("joins"); string(joins) != "yes" || BegunAnew(cfg.Dir) {
 		t.Errorf("the new store says %q", joins)
 	}
-	if _, err := os.Stat(filepath.Join(cfg.Dir, damagedName, "1", nodeFileName)); err != nil {
+	if _, err := os.Stat(filepath.Join(cfg.Dir, disk.DamagedName, "1", nodeFileName)); err != nil {
 		t.Errorf("the damaged store: %v", err)
 	}
 }

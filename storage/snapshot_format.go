@@ -8,6 +8,8 @@ import (
 	"io"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/edgereel/edgereel/storage/internal/disk"
 )
 
 // Sizes and versions of snapshot files; FORMAT.md lists the offsets.
@@ -20,7 +22,7 @@ const (
 	snapshotFixed    = 12 // magic, version, zeros, length of the description
 	snapshotBlock    = 256 << 10
 	blockHeader      = 8 // length, checksum
-	snapshotTrailer  = 4 + 8 + 8 + crcSize
+	snapshotTrailer  = 4 + 8 + 8 + disk.CRCSize
 	maxDescription   = 1 << 20
 )
 
@@ -35,10 +37,10 @@ func encodeSnapshotHead(m raft.SnapshotMeta) []byte {
 	d := binary.BigEndian.AppendUint64(nil, m.Index)
 	d = binary.BigEndian.AppendUint64(d, m.Term)
 	d = binary.BigEndian.AppendUint64(d, m.ConfigurationIndex)
-	d = appendBytes(d, raft.EncodeConfiguration(m.Configuration))
+	d = disk.AppendBytes(d, raft.EncodeConfiguration(m.Configuration))
 	b := append([]byte(snapshotMagic), snapshotVersion, byte(m.Version), 0, 0)
-	b = appendBytes(b, d)
-	return binary.BigEndian.AppendUint32(b, crc32.Checksum(b, castagnoli))
+	b = disk.AppendBytes(b, d)
+	return binary.BigEndian.AppendUint32(b, crc32.Checksum(b, disk.Castagnoli))
 }
 
 func decodeSnapshotHead(r io.ReaderAt) (h snapshotHead, err error) {
@@ -50,24 +52,24 @@ func decodeSnapshotHead(r io.ReaderAt) (h snapshotHead, err error) {
 	if string(fixed[:4]) != snapshotMagic || n > maxDescription {
 		return h, errors.New("invalid snapshot header")
 	}
-	b := make([]byte, snapshotFixed+int(n)+crcSize)
+	b := make([]byte, snapshotFixed+int(n)+disk.CRCSize)
 	if _, err := r.ReadAt(b, 0); err != nil {
 		return h, err
 	}
 	h.size = int64(len(b))
-	h.sum = crc32.Checksum(b[:len(b)-crcSize], castagnoli)
-	if h.sum != binary.BigEndian.Uint32(b[len(b)-crcSize:]) {
-		return h, errBadCRC
+	h.sum = crc32.Checksum(b[:len(b)-disk.CRCSize], disk.Castagnoli)
+	if h.sum != binary.BigEndian.Uint32(b[len(b)-disk.CRCSize:]) {
+		return h, disk.ErrBadCRC
 	}
 	if b[4] > snapshotVersion {
 		return h, fmt.Errorf("snapshot has version %d, this build knows %d: %w", b[4], snapshotVersion, ErrNewerFormat)
 	}
-	d := decoder{b: b[snapshotFixed : len(b)-crcSize]}
+	d := disk.Decoder{Rest: b[snapshotFixed : len(b)-disk.CRCSize]}
 	h.meta = raft.SnapshotMeta{
-		Version: raft.SnapshotVersion(b[5]), Index: d.uint64(), Term: d.uint64(), ConfigurationIndex: d.uint64(),
+		Version: raft.SnapshotVersion(b[5]), Index: d.Uint64(), Term: d.Uint64(), ConfigurationIndex: d.Uint64(),
 	}
-	configuration := d.bytes()
-	if err := d.finish(); err != nil {
+	configuration := d.Bytes()
+	if err := d.Finish(); err != nil {
 		return h, err
 	}
 	h.meta.Configuration, err = decodeConfiguration(configuration)
@@ -91,7 +93,7 @@ func blockSum(seed uint32, number uint64, data []byte) uint32 {
 	binary.BigEndian.PutUint32(b[:], seed)
 	binary.BigEndian.PutUint64(b[4:], number)
 	binary.BigEndian.PutUint32(b[12:], uint32(len(data)))
-	return crc32.Update(crc32.Checksum(b[:], castagnoli), castagnoli, data)
+	return crc32.Update(crc32.Checksum(b[:], disk.Castagnoli), disk.Castagnoli, data)
 }
 
 // sealBlock fills in the header of the block b, whose data starts at blockHeader.
@@ -105,7 +107,7 @@ func encodeSnapshotTrailer(seed uint32, blocks uint64, size int64) []byte {
 	b := append([]byte(nil), snapshotEnd...)
 	b = binary.BigEndian.AppendUint64(b, blocks)
 	b = binary.BigEndian.AppendUint64(b, uint64(size))
-	return binary.BigEndian.AppendUint32(b, crc32.Update(seed, castagnoli, b))
+	return binary.BigEndian.AppendUint32(b, crc32.Update(seed, disk.Castagnoli, b))
 }
 
 // readSnapshotEnds verifies the header and trailer, and returns the header and the
@@ -131,7 +133,7 @@ func readSnapshotEnds(f File, name string) (h snapshotHead, size int64, err erro
 	if _, err := f.ReadAt(b, at); err != nil {
 		return h, size, fmt.Errorf("read %s: %w", name, err)
 	}
-	if string(b[:4]) != snapshotEnd || crc32.Update(h.sum, castagnoli, b[:20]) != binary.BigEndian.Uint32(b[20:]) {
+	if string(b[:4]) != snapshotEnd || crc32.Update(h.sum, disk.Castagnoli, b[:20]) != binary.BigEndian.Uint32(b[20:]) {
 		return h, size, damage(at, errors.New("no trailer: the file is truncated"))
 	}
 	blocks, bytes := binary.BigEndian.Uint64(b[4:]), binary.BigEndian.Uint64(b[12:])

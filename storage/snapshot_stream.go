@@ -7,6 +7,8 @@ import (
 	"io"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/edgereel/edgereel/storage/internal/disk"
 )
 
 // syncEvery is the number of snapshot bytes between fsyncs. The Raft log's fsyncs wait
@@ -33,7 +35,7 @@ func newSnapshotSink(s *Snapshots, f File, meta raft.SnapshotMeta) *snapshotSink
 
 func (k *snapshotSink) begin() error {
 	head := encodeSnapshotHead(k.meta)
-	k.seed = binary.BigEndian.Uint32(head[len(head)-crcSize:])
+	k.seed = binary.BigEndian.Uint32(head[len(head)-disk.CRCSize:])
 	k.block = make([]byte, blockHeader, blockHeader+snapshotBlock)
 	return k.write(head)
 }
@@ -199,7 +201,7 @@ func (r *snapshotReader) fill() error {
 	b := r.block[:min(int64(len(r.block)), r.end-r.at)]
 	if _, err := r.file.ReadAt(b, r.at); err != nil {
 		err = fmt.Errorf("read %s: %w", r.name, err)
-		if isDataLoss(err) {
+		if disk.IsDataLoss(err) {
 			r.onDamage(err)
 		}
 		return err

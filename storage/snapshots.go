@@ -138,7 +138,7 @@ func (s *Snapshots) scan() (metas []*raft.SnapshotMeta, damaged []string, err er
 		case err == nil:
 			metas = append(metas, meta)
 		case errors.Is(err, os.ErrNotExist): // removed concurrently
-		case isDataLoss(err):
+		case disk.IsDataLoss(err):
 			s.reportDamage(id, err)
 			damaged = append(damaged, id)
 		default:

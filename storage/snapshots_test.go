@@ -15,6 +15,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/edgereel/edgereel/storage/internal/disk"
 	"github.com/edgereel/edgereel/storage/memfs"
 	"github.com/edgereel/edgereel/testkit/tier"
 )
@@ -500,7 +501,7 @@ func TestSnapshots_Golden(t *testing.T) {
 	newer := bytes.Clone(want)
 	newer[4] = snapshotVersion + 1
 	h := len(encodeSnapshotHead(*metas[0]))
-	copy(newer[h-crcSize:], sealSum("", newer[:h-crcSize]))
+	copy(newer[h-disk.CRCSize:], disk.SealSum("", newer[:h-disk.CRCSize]))
 	old.Put("2-13-1.snap", newer)
 	if _, err := openSnapshotsTest(t, old).List(); !errors.Is(err, ErrNewerFormat) {
 		t.Fatalf("a newer file: List = %v", err)

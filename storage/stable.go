@@ -6,6 +6,8 @@ import (
 	"slices"
 
 	"go.etcd.io/bbolt"
+
+	"github.com/edgereel/edgereel/storage/internal/disk"
 )
 
 // onlyRise lists the stable values that must never decrease. A replica that went back
@@ -96,5 +98,5 @@ func (g *Group) GetUint64(key []byte) (uint64, error) {
 // goroutine calls it.
 func (g *Group) putStable(gb *bbolt.Bucket, next map[string][]byte) error {
 	g.diskStable = next
-	return gb.Put([]byte(keyStable), seal(groupBucket(g.id)+"/"+keyStable, encodeTable(next)))
+	return gb.Put([]byte(keyStable), disk.Seal(groupBucket(g.id)+"/"+keyStable, encodeTable(next)))
 }

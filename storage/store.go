@@ -63,25 +63,9 @@ type Config struct {
 	anew bool
 }
 
-// Report describes the verification and recovery done on open.
-type Report struct {
-	// Torn counts dropped torn tails: transactions or bytes that were never
-	// acknowledged.
-	Torn int
-	// Notes are log lines about what was dropped or removed.
-	Notes []string
-	// Records is the number of records whose checksum was verified.
-	Records int
-}
-
-func (r *Report) add(torn int, msg string, args ...any) {
-	r.Torn += torn
-	r.Notes = append(r.Notes, msg+" "+fmt.Sprint(args...))
-}
-
 func (s *Store) note(torn int, msg string, args ...any) {
 	s.cfg.Logger.Warn(msg, args...) //nolint:sloglint // the callers' messages are constants
-	s.report.add(torn, msg, args...)
+	s.report.Add(torn, msg, args...)
 }
 
 // Store holds a node's Raft logs, stable stores and marks, which are small metadata
@@ -285,7 +269,7 @@ func create(cfg Config, path string) error {
 		if err != nil {
 			return err
 		}
-		if err := b.Put([]byte(keyMarks), seal(keyMarks, encodeTable(nil))); err != nil {
+		if err := b.Put([]byte(keyMarks), disk.Seal(keyMarks, encodeTable(nil))); err != nil {
 			return err
 		}
 		// The boot counter starts at 1, because 0 means that the file has no identity
@@ -552,7 +536,7 @@ func (s *Store) SetMarks(values map[string][]byte) error {
 				return err
 			}
 			s.diskMarks = next
-			return tx.Bucket([]byte(bucketNode)).Put([]byte(keyMarks), seal(keyMarks, encodeTable(next)))
+			return tx.Bucket([]byte(bucketNode)).Put([]byte(keyMarks), disk.Seal(keyMarks, encodeTable(next)))
 		},
 		publish: func() {
 			s.mu.Lock()

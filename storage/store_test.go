@@ -16,6 +16,7 @@ import (
 	"github.com/hashicorp/raft"
 	"go.etcd.io/bbolt"
 
+	"github.com/edgereel/edgereel/storage/internal/disk"
 	"github.com/edgereel/edgereel/storage/internal/logtest"
 )
 
@@ -105,7 +106,7 @@ func TestStore_RefusesFolder(t *testing.T) {
 		t.Fatal(err)
 	}
 	change := func(f func(*identity) []byte) string {
-		d := copyDir(t, dir)
+		d := logtest.CopyDir(t, dir)
 		rewrite(t, d, func(tx *bbolt.Tx) error {
 			id := identity{boot: 3, cluster: "c", node: "n"}
 			return tx.Bucket([]byte(bucketNode)).Put([]byte(keyIdentity), f(&id))
@@ -113,7 +114,7 @@ func TestStore_RefusesFolder(t *testing.T) {
 		return d
 	}
 	newer := change(func(id *identity) []byte {
-		b := seal(keyIdentity, id.encode())
+		b := disk.Seal(keyIdentity, id.encode())
 		b[0] = identityVersion + 1
 		return reseal(keyIdentity, b)
 	})
@@ -175,19 +176,10 @@ func rewrite(t *testing.T, dir string, f func(*bbolt.Tx) error) {
 
 func reseal(place string, b []byte) []byte {
 	v := b[0]
-	out := seal(place, b[1:len(b)-crcSize])
+	out := disk.Seal(place, b[1:len(b)-disk.CRCSize])
 	out[0] = v
-	sum := sealSum(place, out[:len(out)-crcSize])
-	return append(out[:len(out)-crcSize], sum...)
-}
-
-func copyDir(t testing.TB, dir string) string {
-	t.Helper()
-	to := t.TempDir()
-	if err := os.CopyFS(to, os.DirFS(dir)); err != nil {
-		t.Fatal(err)
-	}
-	return to
+	sum := disk.SealSum(place, out[:len(out)-disk.CRCSize])
+	return append(out[:len(out)-disk.CRCSize], sum...)
 }
 
 func TestStore_FaultTable(t *testing.T) {
@@ -358,7 +350,7 @@ func TestStore_CrashPoints(t *testing.T) {
 	var copies []string
 	cfg := testConfig(dir)
 	cfg.Commit = func(_ <-chan struct{}, commit func() error) error {
-		copies = append(copies, copyDir(t, dir))
+		copies = append(copies, logtest.CopyDir(t, dir))
 		return commit()
 	}
 	s, err := Open(cfg)

@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/mod/sumdb/tlog"
 
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 )
 
 // placeholder stands in for the root of each block in a gap. Its text begins with neither of the
@@ -26,7 +26,7 @@ var errRootInGap = errors.New("the roots file has a root where the cluster has r
 // Gap is a range of segments that were written off before any voter knew their roots. They keep
 // their placeholders even if a copy turns up, because checkpoints have been signed over those.
 type Gap struct {
-	storage.Range
+	journal.Range
 
 	// Chain is the chain hash after the range. It keeps the gap from applying to new records after
 	// a restore to an earlier time.
@@ -34,10 +34,10 @@ type Gap struct {
 }
 
 // writtenOff returns the written-off range that caused an error, if there is one.
-func writtenOff(err error) (storage.Range, bool) {
-	missing, ok := errors.AsType[*storage.MissingError](err)
+func writtenOff(err error) (journal.Range, bool) {
+	missing, ok := errors.AsType[*journal.MissingError](err)
 	if !ok || !missing.WrittenOff {
-		return storage.Range{}, false
+		return journal.Range{}, false
 	}
 	return missing.Range, true
 }
@@ -54,7 +54,7 @@ func (t *Tree) gapEntry(block uint64) (e entry, found bool, _ error) {
 			chain, err = gap.Chain, nil // the following segment has been written off too
 		}
 		switch {
-		case errors.Is(err, storage.ErrNotFound):
+		case errors.Is(err, journal.ErrNotFound):
 		case err != nil:
 			return entry{}, false, err
 		case chain == gap.Chain && lastSeq == gap.Last:

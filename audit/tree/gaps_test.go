@@ -15,7 +15,7 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 
 	"github.com/edgereel/edgereel/audit/tree"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/testkit/memjournal"
 )
 
@@ -71,7 +71,7 @@ func TestTree_PlaceholdersArePermanent(t *testing.T) {
 			}
 		}
 		first, stored := confirmed(t, running), must(os.ReadFile(path))(t)
-		if gaps := r.list(); len(gaps) != 1 || gaps[0].Range != (storage.Range{First: 9, Last: 20}) {
+		if gaps := r.list(); len(gaps) != 1 || gaps[0].Range != (journal.Range{First: 9, Last: 20}) {
 			t.Fatalf("the gaps are %v", gaps)
 		}
 		for _, seq := range []uint64{8, 21, 42} {
@@ -108,7 +108,7 @@ func TestTree_KeepsKnownRootsOfWrittenOffSegments(t *testing.T) {
 		j := history(42)
 		j.Lose(9, 20)
 		v := confirmed(t, memjournal.RunTree(t, r.config(j, path)))
-		if gaps := r.list(); len(gaps) != 1 || gaps[0].Range != (storage.Range{First: 17, Last: 20}) {
+		if gaps := r.list(); len(gaps) != 1 || gaps[0].Range != (journal.Range{First: 17, Last: 20}) {
 			t.Fatalf("the gaps are %v", gaps)
 		}
 		must(0, tlog.CheckTree(must(v.Consistency(t.Context(), 16))(t), 42, v.Root, 16, naiveRoot(t, history(16), 1, 16)))(t)

@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/mod/sumdb/tlog"
 
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -47,7 +47,7 @@ func (l *leaves) node(level int, n uint64) tlog.Hash {
 func (t *Tree) readLeaves(ctx context.Context, f io.ReaderAt, block, lastSeq uint64) (*leaves, error) {
 	l, firstSeq := &leaves{}, block<<t.height+1
 	var before [32]byte
-	err := t.cfg.Journal.Scan(firstSeq, lastSeq, func(rec storage.Record) error {
+	err := t.cfg.Journal.Scan(firstSeq, lastSeq, func(rec journal.Record) error {
 		if rec.Seq == firstSeq {
 			before = rec.Prev
 		} else if rec.Prev != l.chain {

@@ -21,7 +21,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/internal/wait"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 )
 
 const (
@@ -38,8 +38,8 @@ var ErrNotReady = errors.New("this node cannot sign a checkpoint yet")
 
 // Journal reads a replica's records.
 type Journal interface {
-	Get(seq uint64) (storage.Record, error)
-	Scan(from, to uint64, fn func(storage.Record) error) error
+	Get(seq uint64) (journal.Record, error)
+	Scan(from, to uint64, fn func(journal.Record) error) error
 	Last() (seq uint64, hash [32]byte)
 	// SegmentRecords must never change.
 	SegmentRecords() uint32

@@ -14,7 +14,7 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 
 	"github.com/edgereel/edgereel/audit/tree"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/testkit/memjournal"
 )
 
@@ -158,7 +158,7 @@ func TestTree_LostSegmentGivesNoWrongRoot(t *testing.T) {
 		j.Lose(9, 12)
 		late.Lose(9, 12)
 		isLost := func(err error) bool {
-			missing, _ := errors.AsType[*storage.MissingError](err)
+			missing, _ := errors.AsType[*journal.MissingError](err)
 			return missing != nil && missing.Range.First == 9
 		}
 		if _, err := memjournal.RunTree(t, tree.Config{Journal: late}).Confirmed(t.Context(), 0); !errors.Is(err, tree.ErrNotReady) {

@@ -23,7 +23,7 @@ import (
 	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/games"
 	"github.com/edgereel/edgereel/node/audit"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -33,19 +33,19 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 // memory.
 type copyOf struct {
 	shard   *wallet.Shard
-	records []storage.Record
+	records []journal.Record
 	scanErr error // returned by Scan, if set
 	scanned int   // the number of records that Scan has read
 	got     int   // the number of calls of Get
 	// unreadable is a range that Get and Scan refuse with unreadErr.
-	unreadable storage.Range
+	unreadable journal.Range
 	unreadErr  error
 	tree       *tree.Tree
-	boundary   storage.Boundary
+	boundary   journal.Boundary
 	forged     bool // the head takes its hash from the journal
 }
 
-func (c *copyOf) Boundary() storage.Boundary { return c.boundary }
+func (c *copyOf) Boundary() journal.Boundary { return c.boundary }
 
 func (c *copyOf) View(fn func(*wallet.Shard)) { fn(c.shard) }
 
@@ -58,19 +58,19 @@ func (c *copyOf) Sums() (wallet.Head, []wallet.Sum, error) {
 	return head, sums, err
 }
 
-func (c *copyOf) Get(seq uint64) (storage.Record, error) {
+func (c *copyOf) Get(seq uint64) (journal.Record, error) {
 	if seq == 0 || seq > uint64(len(c.records)) {
-		return storage.Record{}, storage.ErrNotFound
+		return journal.Record{}, journal.ErrNotFound
 	}
 	if c.got++; c.unreadable.First <= seq && seq <= c.unreadable.Last {
-		return storage.Record{}, c.unreadErr
+		return journal.Record{}, c.unreadErr
 	}
 	return c.records[seq-1], nil
 }
 
 func (*copyOf) SegmentRecords() uint32 { return 8 }
 
-func (c *copyOf) Scan(from, to uint64, fn func(storage.Record) error) error {
+func (c *copyOf) Scan(from, to uint64, fn func(journal.Record) error) error {
 	if c.scanErr != nil {
 		return c.scanErr
 	}
@@ -202,7 +202,7 @@ func (w *world) apply(op wallet.Op) wallet.Result {
 			w.t.Fatal(refused)
 		}
 		for _, r := range out.Records {
-			c.records = append(c.records, storage.Record{Epoch: r.Epoch, Seq: r.Seq, Prev: r.Prev, Leaf: r.Leaf, Salt: r.Salt, Input: r.Input, Result: r.Result})
+			c.records = append(c.records, journal.Record{Epoch: r.Epoch, Seq: r.Seq, Prev: r.Prev, Leaf: r.Leaf, Salt: r.Salt, Input: r.Input, Result: r.Result})
 		}
 		res = out.Results[0]
 	}

@@ -14,6 +14,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/audit/check"
 	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -58,7 +59,7 @@ func (w *world) depositAt(node, id string, amountMinor int64) {
 		w.t.Fatal(err)
 	}
 	r := out.Records[0]
-	c.records = append(c.records, storage.Record{Epoch: r.Epoch, Seq: r.Seq, Prev: r.Prev, Leaf: r.Leaf, Salt: r.Salt, Input: r.Input, Result: r.Result})
+	c.records = append(c.records, journal.Record{Epoch: r.Epoch, Seq: r.Seq, Prev: r.Prev, Leaf: r.Leaf, Salt: r.Salt, Input: r.Input, Result: r.Result})
 }
 
 func TestLedger_PassesOnlyOnWhatItRead(t *testing.T) {

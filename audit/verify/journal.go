@@ -21,8 +21,8 @@ const pageEntries = 8192
 // errLocal marks a failure of this process, such as a full temporary directory.
 var errLocal = errors.New("cannot continue the verification")
 
-// journal is the result of reading and checking one replica's journal.
-type journal struct {
+// journalResult is the result of reading and checking one replica's journal.
+type journalResult struct {
 	audit      *auditor                  // nil if only the hash chain was checked
 	hashes     map[uint64]string         // the chain hash at each replica's last sequence
 	writtenOff []Range                   // the ranges that were skipped
@@ -34,10 +34,10 @@ type journal struct {
 }
 
 // corrupt reports whether the node said that a segment of the journal is corrupt.
-func (j *journal) corrupt() bool { return client.CodeOf(j.err) == "journal_corrupt" }
+func (j *journalResult) corrupt() bool { return client.CodeOf(j.err) == "journal_corrupt" }
 
 // fatal reports whether the error ends the verification instead of being a finding.
-func (j *journal) fatal() bool {
+func (j *journalResult) fatal() bool {
 	return errors.Is(j.err, ErrBadCopy) || errors.Is(j.err, errLocal) || isOvertaken(j.err)
 }
 
@@ -46,7 +46,7 @@ func isOvertaken(err error) bool { return client.CodeOf(err) == "pruned" }
 
 // journalReader reads one replica's journal and recomputes its hash chain.
 type journalReader struct {
-	journal
+	journalResult
 	shard   uint32
 	replica *replica
 	chain   *check.ChainReader
@@ -56,7 +56,7 @@ type journalReader struct {
 
 // readJournal reads the inspection's range from a replica. If audit is true, it also
 // checks the operations, and the caller must close the result's auditor.
-func (x *inspection) readJournal(ctx context.Context, r *replica, ends []uint64, audit bool) journal {
+func (x *inspection) readJournal(ctx context.Context, r *replica, ends []uint64, audit bool) journalResult {
 	j := &journalReader{shard: x.result.Shard, replica: r, resumed: x.resumed, ends: ends}
 	j.hashes, j.chain = map[uint64]string{}, check.NewChainReader(j.shard, x.fromSeq)
 	if audit {
@@ -80,7 +80,7 @@ func (x *inspection) readJournal(ctx context.Context, r *replica, ends []uint64,
 		j.audit.close()
 		j.audit = nil
 	}
-	return j.journal
+	return j.journalResult
 }
 
 // next returns the sequence number of the next entry.

@@ -12,7 +12,7 @@ import (
 
 	"github.com/edgereel/edgereel/audit/check"
 	"github.com/edgereel/edgereel/client"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -222,7 +222,7 @@ func TestLedger_ContinuesBehindAWrittenOffRange(t *testing.T) {
 		w.lost = []Range{lost}
 		for _, c := range w.copies {
 			c.records = slices.Clone(records)
-			copy(c.records[lost.FromSeq-1:lost.ToSeq], make([]storage.Record, len(records)))
+			copy(c.records[lost.FromSeq-1:lost.ToSeq], make([]journal.Record, len(records)))
 		}
 	}
 	for seq := uint64(1); seq+2 < w.head(); seq++ {
@@ -233,8 +233,8 @@ func TestLedger_ContinuesBehindAWrittenOffRange(t *testing.T) {
 		}
 	}
 	lose(Range{7, 9})
-	gap := storage.Range{First: 7, Last: 9}
-	w.makeUnreadable(gap, &storage.MissingError{Shard: 1, Range: gap, WrittenOff: true})
+	gap := journal.Range{First: 7, Last: 9}
+	w.makeUnreadable(gap, &journal.MissingError{Shard: 1, Range: gap, WrittenOff: true})
 	if _, err := w.export(2); err == nil || !strings.Contains(err.Error(), "written off") {
 		t.Errorf("a round whose session was opened in the range: %v", err)
 	}

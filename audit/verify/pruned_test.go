@@ -5,16 +5,16 @@ import (
 	"testing"
 
 	"github.com/edgereel/edgereel/audit/check"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/wallet"
 )
 
 // prune makes all replicas give up their records through seq.
 func (w *world) prune(seq uint64) {
-	gone := storage.Range{First: 1, Last: seq}
-	w.makeUnreadable(gone, &storage.MissingError{Shard: 1, Range: gone, Pruned: true})
+	gone := journal.Range{First: 1, Last: seq}
+	w.makeUnreadable(gone, &journal.MissingError{Shard: 1, Range: gone, Pruned: true})
 	for _, c := range w.copies {
-		c.boundary = storage.Boundary{Seq: seq, Hash: c.records[seq].Prev, BeginsMS: 1}
+		c.boundary = journal.Boundary{Seq: seq, Hash: c.records[seq].Prev, BeginsMS: 1}
 	}
 }
 

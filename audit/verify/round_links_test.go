@@ -18,7 +18,7 @@ import (
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/gamelogic/record"
 	"github.com/edgereel/edgereel/node/audit"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/testkit/memjournal"
 	"github.com/edgereel/edgereel/testkit/tier"
 	"github.com/edgereel/edgereel/wallet"
@@ -189,7 +189,7 @@ func (c *casino) round(ref wallet.Ref) *record.Round {
 }
 
 // makeUnreadable makes every node refuse to read a range.
-func (w *world) makeUnreadable(lost storage.Range, err error) {
+func (w *world) makeUnreadable(lost journal.Range, err error) {
 	for _, replica := range w.copies {
 		replica.unreadable, replica.unreadErr = lost, err
 	}
@@ -335,10 +335,10 @@ func TestRound_WithUnreadableHistory(t *testing.T) {
 	early := c.visit(id, "first", 10, func() {})
 	middle := c.copies["eu"].shard.Head().Seq
 	lost := c.visit(id, "second", 100, func() {})
-	gap := storage.Range{First: middle + 1, Last: c.copies["eu"].shard.Head().Seq}
+	gap := journal.Range{First: middle + 1, Last: c.copies["eu"].shard.Head().Seq}
 	recent := c.visit(id, "third", 10, func() {})
 
-	c.makeUnreadable(storage.Range{First: 1, Last: gap.Last}, storage.ErrArchived)
+	c.makeUnreadable(journal.Range{First: 1, Last: gap.Last}, journal.ErrArchived)
 	if r := c.round(recent); r.SeedFirst() != nil || r.Seed == "" {
 		t.Errorf("a recent round without the archive: %+v", r)
 	}
@@ -346,7 +346,7 @@ func TestRound_WithUnreadableHistory(t *testing.T) {
 		t.Errorf("an archived round: %v", err)
 	}
 
-	c.makeUnreadable(gap, &storage.MissingError{Shard: 1, Range: gap, WrittenOff: true})
+	c.makeUnreadable(gap, &journal.MissingError{Shard: 1, Range: gap, WrittenOff: true})
 	c.lost = []Range{{FromSeq: gap.First, ToSeq: gap.Last}}
 	if diff := cmp.Diff(c.scanned(early), c.round(early)); diff != "" {
 		t.Errorf("a round behind a written-off range: %s", diff)

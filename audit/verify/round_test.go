@@ -12,7 +12,7 @@ import (
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/gamelogic/record"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/testkit/tier"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -226,7 +226,7 @@ func TestSeedOrder_AnotherSeed(t *testing.T) {
 	house.now += 1000
 	house.openSession()
 	for name, tc := range map[string]struct {
-		from  []storage.Record
+		from  []journal.Record
 		fault bool
 	}{
 		"committed before": {honest.copies["eu"].records, true},

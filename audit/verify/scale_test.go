@@ -10,13 +10,13 @@ import (
 	"testing"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/testkit/tier"
 	"github.com/edgereel/edgereel/wallet"
 )
 
 // memoryNode serves any journal of shard 1, even one that no state machine would write.
-type memoryNode struct{ records []storage.Record }
+type memoryNode struct{ records []journal.Record }
 
 func (*memoryNode) Name() string { return "memory" }
 
@@ -65,7 +65,7 @@ func busyNode(t *testing.T, operations int) (n *memoryNode, steps int) {
 			t.Fatalf("%T: %+v, %v", op, out, err)
 		}
 		r := out.Records[0]
-		n.records = append(n.records, storage.Record{Epoch: r.Epoch, Seq: r.Seq, Prev: r.Prev, Leaf: r.Leaf, Salt: r.Salt, Input: r.Input, Result: r.Result})
+		n.records = append(n.records, journal.Record{Epoch: r.Epoch, Seq: r.Seq, Prev: r.Prev, Leaf: r.Leaf, Salt: r.Salt, Input: r.Input, Result: r.Result})
 	}
 	apply(&wallet.Genesis{Cluster: "c", Shard: 1, Epoch: 1})
 	apply(&wallet.Operator{Operator: "acme", Jurisdiction: "test"})

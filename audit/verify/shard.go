@@ -41,7 +41,7 @@ type inspection struct {
 	// clients' history is checked against the journal of holders[0], which is stored
 	// in the field first.
 	holders  []*replica
-	first    journal
+	first    journalResult
 	gone     []string
 	unread   []Replica // those that are empty or end before the range
 	problems []check.Problem
@@ -150,9 +150,9 @@ func (x *inspection) complete() bool { return len(x.holders) > 0 && x.seq(x.hold
 
 // readAll reads the replicas' journals concurrently and checks their hash chains. It
 // audits the operations of just one journal, the first that is readable.
-func (x *inspection) readAll(ctx context.Context, replicas []*replica) []journal {
+func (x *inspection) readAll(ctx context.Context, replicas []*replica) []journalResult {
 	shard := x.result.Shard
-	journals, ends := make([]journal, len(replicas)), make([]uint64, len(replicas))
+	journals, ends := make([]journalResult, len(replicas)), make([]uint64, len(replicas))
 	for i, r := range replicas {
 		ends[i] = x.end(r)
 	}
@@ -178,7 +178,7 @@ func (x *inspection) readAll(ctx context.Context, replicas []*replica) []journal
 
 // add records the result of reading one replica. It must be called for the most
 // advanced replica first.
-func (x *inspection) add(r *replica, j journal) {
+func (x *inspection) add(r *replica, j journalResult) {
 	name := r.node.Name()
 	if j.broken != nil {
 		x.result.HashEqual = false
@@ -212,7 +212,7 @@ func (x *inspection) add(r *replica, j journal) {
 // journal, which must have an equal hash at that sequence number. The replicas report
 // these hashes directly, so the check also covers replicas whose journals could not be
 // read. If the range ends before a replica does, its recomputed hash is used.
-func (x *inspection) compareHashes(replicas []*replica, journals []journal) {
+func (x *inspection) compareHashes(replicas []*replica, journals []journalResult) {
 	for i, r := range replicas {
 		got, known := r.heads[x.result.Shard].GetShardHash(), true
 		if x.end(r) < x.seq(r) {

@@ -9,12 +9,12 @@ import (
 
 	"github.com/edgereel/edgereel/audit/check"
 	"github.com/edgereel/edgereel/gamelogic/record"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/wallet"
 )
 
 // editLastRecord changes the last record of every replica. With rehash, the chain stays intact.
-func (w *world) editLastRecord(edit func(*storage.Record), rehash bool) {
+func (w *world) editLastRecord(edit func(*journal.Record), rehash bool) {
 	for _, c := range w.copies {
 		r := &c.records[len(c.records)-1]
 		r.Input, r.Result = slices.Clone(r.Input), slices.Clone(r.Result)
@@ -25,15 +25,15 @@ func (w *world) editLastRecord(edit func(*storage.Record), rehash bool) {
 }
 
 func TestLedger_TooOldToJudge(t *testing.T) {
-	newKind := func(r *storage.Record) { r.Input[0] = 250 }
+	newKind := func(r *journal.Record) { r.Input[0] = 250 }
 	for name, c := range map[string]struct {
-		edit             func(*storage.Record)
+		edit             func(*journal.Record)
 		corrupt, cheated bool
 	}{
 		"operation":      {edit: newKind},
-		"field":          {edit: func(r *storage.Record) { r.Input = append(r.Input, 250, 1) }},
-		"result":         {edit: func(r *storage.Record) { r.Result[0] = 250 }},
-		"algorithm":      {edit: func(r *storage.Record) { r.Input[len(r.Input)-1] = 3 }},
+		"field":          {edit: func(r *journal.Record) { r.Input = append(r.Input, 250, 1) }},
+		"result":         {edit: func(r *journal.Record) { r.Result[0] = 250 }},
+		"algorithm":      {edit: func(r *journal.Record) { r.Input[len(r.Input)-1] = 3 }},
 		"corruption":     {edit: newKind, corrupt: true},
 		"an earlier lie": {edit: newKind, cheated: true},
 	} {
@@ -59,7 +59,7 @@ func TestLedger_TooOldToJudge(t *testing.T) {
 func TestLedger_PassesALaterActivation(t *testing.T) {
 	w := newWorld(t)
 	w.apply(&wallet.Activate{Version: wallet.Version})
-	w.editLastRecord(func(r *storage.Record) { r.Input = wallet.EncodeOp(&wallet.Activate{Version: wallet.Version + 1}) }, true)
+	w.editLastRecord(func(r *journal.Record) { r.Input = wallet.EncodeOp(&wallet.Activate{Version: wallet.Version + 1}) }, true)
 	if r, err := w.verify(); err != nil || !r.OK {
 		t.Errorf("%+v, %v", r, err)
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/edgereel/edgereel/api"
 	"github.com/edgereel/edgereel/audit/history"
 	"github.com/edgereel/edgereel/games"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/testkit/tier"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -151,7 +151,7 @@ func replayed(t *testing.T, c *copyOf) *copyOf {
 
 // TestLedger_FindsPlanted changes one thing at one node or in the history.
 func TestLedger_FindsPlanted(t *testing.T) {
-	forge := func(r *storage.Record) {
+	forge := func(r *journal.Record) {
 		r.Leaf = wallet.Leaf(1, r.Epoch, r.Seq, wallet.Commitment(r.Salt, r.Input, r.Result))
 	}
 	tests := map[string]struct {

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/consensus"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 )
 
 // crash simulates a power failure by discarding unsynced writes and killing the
@@ -21,7 +21,7 @@ func (s *Set) crash() {
 	journals, running := s.journals, s.node
 	s.mu.Unlock()
 	if running != nil { // shards may have moved since the start
-		journals = map[uint32]*storage.Journal{}
+		journals = map[uint32]*journal.Journal{}
 		for _, id := range running.Shards() {
 			if j := running.Journal(id); j != nil {
 				journals[id] = j

@@ -24,6 +24,7 @@ import (
 	"github.com/edgereel/edgereel/internal/timetext"
 	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 )
 
 // Config configures a Set.
@@ -46,7 +47,7 @@ type Set struct {
 	mu       sync.Mutex
 	active   map[string]*lease
 	node     *node.Node
-	journals map[uint32]*storage.Journal
+	journals map[uint32]*journal.Journal
 }
 
 // lease is an active fault, which is healed when its timer fires.
@@ -87,7 +88,7 @@ func (s *Set) Arm(o *node.Options) {
 	}
 	o.OnJackpotStep = func(_ context.Context, step string, shard uint32) { s.wins.Reach(step, shard, nil) }
 	o.FreeBytes = s.disk.free
-	o.OnStore = func(_ *storage.Store, journals map[uint32]*storage.Journal) {
+	o.OnStore = func(_ *storage.Store, journals map[uint32]*journal.Journal) {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		s.journals = journals

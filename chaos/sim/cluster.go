@@ -28,6 +28,7 @@ import (
 	"github.com/edgereel/edgereel/node/telemetry"
 	"github.com/edgereel/edgereel/node/trust/provision"
 	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/storage/memfs"
 	"github.com/edgereel/edgereel/transport"
 	"github.com/edgereel/edgereel/transport/simnet"
@@ -270,7 +271,7 @@ func (c *Cluster) start(ctx context.Context, m *Member, hasPublicPort bool) erro
 			}
 		},
 		Logs:    func(log storage.GroupLog) storage.GroupLog { return fence{log, dead} },
-		OnStore: func(store *storage.Store, _ map[uint32]*storage.Journal) { m.store = store },
+		OnStore: func(store *storage.Store, _ map[uint32]*journal.Journal) { m.store = store },
 	})
 	if err != nil {
 		m.Node = nil

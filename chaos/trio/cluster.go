@@ -16,6 +16,7 @@ import (
 	"github.com/edgereel/edgereel/node/telemetry"
 	"github.com/edgereel/edgereel/node/trust/provision"
 	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/transport/sockets"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -49,7 +50,7 @@ type Cluster struct {
 type running struct {
 	*node.Node
 	telemetry *telemetry.Telemetry
-	journals  map[uint32]*storage.Journal
+	journals  map[uint32]*journal.Journal
 }
 
 // New starts three nodes and waits until every shard has a responsive leader.
@@ -132,7 +133,7 @@ func (c *Cluster) start(ctx context.Context, i int, socket net.PacketConn) error
 	r := &running{telemetry: tel}
 	r.Node, err = node.New(ctx, node.Options{
 		Config: m.config, Telemetry: tel, Sockets: node.Sockets{Mesh: socket},
-		OnStore: func(_ *storage.Store, journals map[uint32]*storage.Journal) { r.journals = journals },
+		OnStore: func(_ *storage.Store, journals map[uint32]*journal.Journal) { r.journals = journals },
 	})
 	if err != nil {
 		return fmt.Errorf("start %s: %w", m.name, err)

@@ -24,6 +24,7 @@ import (
 	"github.com/edgereel/edgereel/node/mesh/relay"
 	"github.com/edgereel/edgereel/node/rounds"
 	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/wallet"
 	"github.com/edgereel/edgereel/wallet/jackpot"
 )
@@ -46,8 +47,8 @@ type State interface {
 
 // Journal reads a replica's operations.
 type Journal interface {
-	Get(seq uint64) (storage.Record, error)
-	Scan(from, to uint64, fn func(storage.Record) error) error
+	Get(seq uint64) (journal.Record, error)
+	Scan(from, to uint64, fn func(journal.Record) error) error
 	Last() (seq uint64, hash [32]byte)
 }
 
@@ -137,7 +138,7 @@ func (s *Service) GetShards(ctx context.Context, _ *edgereelv1.GetShardsRequest)
 		if s.scopeOf(ctx, r).limited() {
 			m.Wallets, m.OpenRounds, m.Jackpots, sums = 0, 0, nil, nil // they include other operators
 		}
-		if j, ok := r.Journal.(interface{ WrittenOff() storage.Ranges }); ok {
+		if j, ok := r.Journal.(interface{ WrittenOff() journal.Ranges }); ok {
 			m.WrittenOff = SequenceRanges(j.WrittenOff())
 		}
 		for _, sum := range sums {
@@ -160,15 +161,15 @@ func awaitJournal(ctx context.Context, j Journal, seq uint64, patience time.Dura
 }
 
 // BoundaryOf returns the end of a journal's pruned records.
-func BoundaryOf(j Journal) storage.Boundary {
-	if j, ok := j.(interface{ Boundary() storage.Boundary }); ok {
+func BoundaryOf(j Journal) journal.Boundary {
+	if j, ok := j.(interface{ Boundary() journal.Boundary }); ok {
 		return j.Boundary()
 	}
-	return storage.Boundary{}
+	return journal.Boundary{}
 }
 
 // PrunedHistory converts a boundary to its API form, which is nil if nothing has been pruned.
-func PrunedHistory(b storage.Boundary) *edgereelv1.PrunedHistory {
+func PrunedHistory(b journal.Boundary) *edgereelv1.PrunedHistory {
 	if b.Seq == 0 {
 		return nil
 	}
@@ -176,7 +177,7 @@ func PrunedHistory(b storage.Boundary) *edgereelv1.PrunedHistory {
 }
 
 // SequenceRanges converts ranges to their API form.
-func SequenceRanges(ranges storage.Ranges) (converted []*edgereelv1.SequenceRange) {
+func SequenceRanges(ranges journal.Ranges) (converted []*edgereelv1.SequenceRange) {
 	for _, r := range ranges {
 		converted = append(converted, &edgereelv1.SequenceRange{FromSeq: r.First, ToSeq: r.Last})
 	}
@@ -194,7 +195,7 @@ func (s *Service) HashAt(_ context.Context, req *edgereelv1.HashAtRequest) (*edg
 		return &edgereelv1.HashAtResponse{ShardHash: pruned.GetHash()}, nil
 	}
 	rec, err := r.Journal.Get(req.GetShardSeq())
-	if errors.Is(err, storage.ErrNotFound) {
+	if errors.Is(err, journal.ErrNotFound) {
 		last, _ := r.Journal.Last()
 		return nil, api.Refuse("unknown_seq", "the journal of shard %d ends at %d", req.GetShard(), last)
 	}
@@ -213,7 +214,7 @@ func (s *Service) ReadJournal(ctx context.Context, req *edgereelv1.ReadJournalRe
 	from, to := bounds(r.Journal, req.GetFromSeq(), req.GetToSeq())
 	scope, seeds := s.scopeOf(ctx, r), revealer{service: s, state: r.State}
 	batch, size := &edgereelv1.ReadJournalResponse{}, 0
-	err = scan(r.Journal, from, to, func(rec storage.Record) error {
+	err = scan(r.Journal, from, to, func(rec journal.Record) error {
 		batch.Entries = append(batch.Entries, seeds.reveal(scope.entry(&rec)))
 		size += len(rec.Input) + len(rec.Result) + 128
 		if len(batch.Entries) < batchEntries && size < batchBytes {
@@ -234,10 +235,10 @@ func (s *Service) ReadJournal(ctx context.Context, req *edgereelv1.ReadJournalRe
 
 // scan calls Journal.Scan and adds an API error code to read errors, so that the
 // gateway shows them to the client. An error from visit is returned unchanged.
-func scan(j Journal, from, to uint64, visit func(storage.Record) error) error {
+func scan(j Journal, from, to uint64, visit func(journal.Record) error) error {
 	next := from
 	var visitErr error
-	err := j.Scan(from, to, func(rec storage.Record) error {
+	err := j.Scan(from, to, func(rec journal.Record) error {
 		next, visitErr = rec.Seq+1, visit(rec)
 		return visitErr
 	})
@@ -250,13 +251,13 @@ func scan(j Journal, from, to uint64, visit func(storage.Record) error) error {
 // ReadError adds an error code to a failure to read the record at seq. The gateway hides
 // the text of an error that has no code.
 func ReadError(seq uint64, err error) error {
-	var missing *storage.MissingError
+	var missing *journal.MissingError
 	switch {
 	case errors.As(err, &missing) && missing.Pruned:
 		return api.Refuse("pruned", "%w", missing)
 	case missing != nil:
 		return api.Refuse("history_missing", "%w", missing)
-	case errors.Is(err, storage.ErrArchived):
+	case errors.Is(err, journal.ErrArchived):
 		return api.Refuse("archived", "%w", err)
 	case storage.IsDamage(err), errors.Is(err, fs.ErrNotExist), errors.Is(err, io.EOF):
 		return api.Refuse("journal_corrupt", "the segment that holds sequence %d is corrupt or missing: %w", seq, err)

@@ -21,7 +21,7 @@ import (
 	"github.com/edgereel/edgereel/node/leader"
 	"github.com/edgereel/edgereel/node/rounds"
 	"github.com/edgereel/edgereel/node/seeds"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/testkit/oneshard"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -282,7 +282,7 @@ func TestReplay_OtherBudget(t *testing.T) {
 		r := audit.NewReplayer(rounds.Hosted{Host: p.Host}, p.Ring)
 		release := &wallet.Release{}
 		checks, told := 0, ""
-		err := p.Scan(1, p.last, func(rec storage.Record) error {
+		err := p.Scan(1, p.last, func(rec journal.Record) error {
 			if checks == 0 {
 				// Before the first step the registry speaks of every module.
 				for _, m := range p.Modules {
@@ -316,11 +316,11 @@ type headless struct {
 	lastLostSeq uint64
 }
 
-func (j headless) WrittenOff() storage.Ranges { return storage.Ranges{{First: 1, Last: j.lastLostSeq}} }
+func (j headless) WrittenOff() journal.Ranges { return journal.Ranges{{First: 1, Last: j.lastLostSeq}} }
 
-func (j headless) Scan(from, to uint64, fn func(storage.Record) error) error {
+func (j headless) Scan(from, to uint64, fn func(journal.Record) error) error {
 	if from <= j.lastLostSeq {
-		return storage.ErrNotFound
+		return journal.ErrNotFound
 	}
 	return j.Journal.Scan(from, to, fn)
 }

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -14,7 +14,7 @@ var errUnlinked = errors.New("the wallet's records from before ledger version 5 
 
 // operation is a decoded journal record.
 type operation struct {
-	rec storage.Record
+	rec journal.Record
 	op  wallet.Op
 	res *wallet.Result
 }
@@ -32,7 +32,7 @@ func (o *operation) step() *wallet.PlayRequest {
 
 func (o *operation) opensRound() bool { return o.step() != nil && o.step().StakeMinor > 0 }
 
-func decode(rec storage.Record) (o *operation, err error) {
+func decode(rec journal.Record) (o *operation, err error) {
 	o = &operation{rec: rec}
 	if o.op, err = wallet.DecodeOp(rec.Input); err == nil {
 		o.res, err = wallet.DecodeResult(rec.Result)

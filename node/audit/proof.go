@@ -14,7 +14,7 @@ import (
 	"github.com/edgereel/edgereel/audit/checkpoint"
 	"github.com/edgereel/edgereel/audit/roundproof"
 	"github.com/edgereel/edgereel/audit/tree"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -103,7 +103,7 @@ func (s *Service) GetCheckpoint(ctx context.Context, req *edgereelv1.GetCheckpoi
 		proof := &edgereelv1.ConsistencyProof{}
 		if size < uint64(signed.Size) {
 			hashes, err := signed.Consistency(ctx, int64(size))
-			if storage.IsPruned(err) {
+			if journal.IsPruned(err) {
 				return nil, api.RefuseWithHint("pruned", "Move that checkpoint out of the directory, and keep it elsewhere.",
 					"the checkpoint of %d records ends in history that was deleted after the retention term", size)
 			}

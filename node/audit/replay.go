@@ -11,7 +11,7 @@ import (
 	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/gamelogic/table"
 	"github.com/edgereel/edgereel/node/rounds"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -43,7 +43,7 @@ func (s *Service) Replay(ctx context.Context, req *edgereelv1.ReplayRequest) (*e
 			return nil, err
 		}
 	}
-	err = scan(r.Journal, start, to, func(rec storage.Record) error {
+	err = scan(r.Journal, start, to, func(rec journal.Record) error {
 		check, err := p.Next(rec.Seq, rec.Input, rec.Result)
 		if err != nil {
 			return err
@@ -85,7 +85,7 @@ func awaiting(ctx context.Context, modules rounds.Modules) rounds.Modules {
 // the last written-off range before it, or else behind the pruned records.
 func firstNeeded(j Journal, fromSeq uint64) uint64 {
 	first := min(BoundaryOf(j).Seq+1, fromSeq)
-	if j, ok := j.(interface{ WrittenOff() storage.Ranges }); ok {
+	if j, ok := j.(interface{ WrittenOff() journal.Ranges }); ok {
 		for _, lost := range j.WrittenOff() {
 			if lost.Last < fromSeq {
 				first = max(first, lost.Last+1)

@@ -10,7 +10,7 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/audit/tree"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -97,7 +97,7 @@ func findRound(ctx context.Context, r Replica, in scope, ref wallet.Ref) (head w
 
 // needsScan reports whether no replica's links can lead to the records that a search needs.
 func needsScan(err error) bool {
-	missing, _ := errors.AsType[*storage.MissingError](err)
+	missing, _ := errors.AsType[*journal.MissingError](err)
 	return errors.Is(err, errUnlinked) || errors.Is(err, errCommitmentUnlinked) || missing != nil && missing.WrittenOff
 }
 
@@ -105,7 +105,7 @@ func searchError(ref wallet.Ref, err error) error {
 	if needsScan(err) {
 		return api.Refuse("no_proof", "round %s has no proof: %s", ref, err)
 	}
-	if missing, ok := errors.AsType[*storage.MissingError](err); ok && missing.Pruned {
+	if missing, ok := errors.AsType[*journal.MissingError](err); ok && missing.Pruned {
 		return api.Refuse("pruned", "round %s or its session precedes the history that is kept: %w", ref, missing)
 	}
 	if unread, ok := errors.AsType[*unreadError](err); ok {

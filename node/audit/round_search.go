@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -150,7 +150,7 @@ func (h *history) scanForCommitment(opening *operation) (*operation, error) {
 		}
 		from := to - min(to, length) + 1
 		var latest, oldest *operation
-		err := h.journal.Scan(from, to, func(rec storage.Record) error {
+		err := h.journal.Scan(from, to, func(rec journal.Record) error {
 			if rec.Seq != from && !bytes.Contains(rec.Input, opening.res.Wallet[:]) {
 				return nil
 			}

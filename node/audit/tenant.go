@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -38,7 +38,7 @@ func (s scope) hasWallet(id wallet.ID) (has bool) {
 
 // entry converts a journal record. Of a record outside the scope it keeps only the hashes,
 // which are salted, so that the caller can still verify the chain.
-func (s scope) entry(rec *storage.Record) *edgereelv1.JournalEntry {
+func (s scope) entry(rec *journal.Record) *edgereelv1.JournalEntry {
 	e := &edgereelv1.JournalEntry{Epoch: rec.Epoch, ShardSeq: rec.Seq, PrevHash: rec.Prev[:], Leaf: rec.Leaf[:]}
 	if !s.limited() || s.hasRecord(rec) {
 		e.Salt, e.Input, e.Result = rec.Salt[:], rec.Input, rec.Result
@@ -47,7 +47,7 @@ func (s scope) entry(rec *storage.Record) *edgereelv1.JournalEntry {
 }
 
 // hasRecord reports whether a record is known to concern no other operator, and is no secret.
-func (s scope) hasRecord(rec *storage.Record) bool {
+func (s scope) hasRecord(rec *journal.Record) bool {
 	op, err := wallet.DecodeOp(rec.Input)
 	if err != nil || s.withholds(rec.Seq, op) {
 		return false

@@ -4,7 +4,7 @@ import (
 	"encoding/hex"
 	"fmt"
 
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 )
 
 // Kind is the type of content that a manifest describes, and the name of its directory.
@@ -93,7 +93,7 @@ type Object struct {
 }
 
 // SegmentManifest returns the manifest under which a journal segment is stored.
-func SegmentManifest(shard uint32, ref storage.SegmentRef) Manifest {
+func SegmentManifest(shard uint32, ref journal.SegmentRef) Manifest {
 	return Manifest{Kind: KindSegment, Group: shard, First: ref.First, Position: Position{Seq: ref.Last}, Digest: hex.EncodeToString(ref.Digest[:])}
 }
 
@@ -109,8 +109,8 @@ func KeyFileManifest(shard uint32, number int, digest [32]byte) Manifest {
 }
 
 // Segment returns the journal's reference to the segment that m describes.
-func (m Manifest) Segment() storage.SegmentRef {
-	ref := storage.SegmentRef{First: m.First, Last: m.Seq, Bytes: m.Object.PlainBytes}
+func (m Manifest) Segment() journal.SegmentRef {
+	ref := journal.SegmentRef{First: m.First, Last: m.Seq, Bytes: m.Object.PlainBytes}
 	digest, _ := hex.DecodeString(m.Digest) // the journal rejects a wrong digest
 	copy(ref.Digest[:], digest)
 	return ref
@@ -166,7 +166,7 @@ type Head struct {
 	HistorySeq      uint64 `json:"history_seq"`
 	HistoryComplete bool   `json:"history_complete"`
 	// WrittenOff lists the segments that were skipped because the cluster had lost them.
-	WrittenOff storage.Ranges `json:"written_off,omitempty"`
+	WrittenOff journal.Ranges `json:"written_off,omitempty"`
 	// CheckedSeq is where the search for vanished segments continues. CheckedMS is the time
 	// of the last request for which all objects were looked for.
 	CheckedSeq uint64 `json:"checked_seq,omitzero"`

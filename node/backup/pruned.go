@@ -8,7 +8,7 @@ import (
 	"io"
 	"math"
 
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 )
 
 const (
@@ -25,7 +25,7 @@ type prunedDocument struct {
 }
 
 // Boundary returns the point up to which a shard's segments have been deleted from the series.
-func (s Series) Boundary(ctx context.Context, shard uint32) (b storage.Boundary, _ error) {
+func (s Series) Boundary(ctx context.Context, shard uint32) (b journal.Boundary, _ error) {
 	var newest string
 	for name, err := range s.names(ctx, kindPruned, shard, 0) {
 		if newest = name; err != nil {
@@ -88,7 +88,7 @@ type Roots func(firstSeq, lastSeq uint64) ([]byte, error)
 
 // EnsureRoots uploads those of a shard's roots up to lastSeq that the series lacks.
 func (w *Writer) EnsureRoots(ctx context.Context, shard uint32, lastSeq, segmentRecords uint64, roots Roots) error {
-	absent := storage.Ranges{}.With(storage.Range{First: 1, Last: lastSeq})
+	absent := journal.Ranges{}.With(journal.Range{First: 1, Last: lastSeq})
 	for l, err := range w.Inventory(ctx, KindRoots, shard, 0) {
 		if err == nil && !l.Whole { // a verification would report it even after its roots are stored again
 			err = w.Store.Delete(ctx, l.Name)
@@ -97,7 +97,7 @@ func (w *Writer) EnsureRoots(ctx context.Context, shard uint32, lastSeq, segment
 			return err
 		}
 		if l.Whole {
-			absent = absent.Without(storage.Range{First: l.Numbers()[0], Last: l.Numbers()[1]})
+			absent = absent.Without(journal.Range{First: l.Numbers()[0], Last: l.Numbers()[1]})
 		}
 	}
 	for _, r := range absent {
@@ -121,7 +121,7 @@ func (w *Writer) EnsureRoots(ctx context.Context, shard uint32, lastSeq, segment
 // PruneSegments deletes a shard's segments up to a boundary from all of the cluster's series. The
 // boundary is stored first, so an interrupted call leaves a valid backup. The caller must have
 // called EnsureRoots.
-func (w *Writer) PruneSegments(ctx context.Context, shard uint32, b storage.Boundary) error {
+func (w *Writer) PruneSegments(ctx context.Context, shard uint32, b journal.Boundary) error {
 	all, err := w.ownSeries(ctx)
 	if err != nil {
 		return err

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/edgereel/edgereel/node/backup"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/storage/objectstore"
 )
 
@@ -37,7 +37,7 @@ func (s *dyingStore) Delete(ctx context.Context, name string) error {
 
 // Two series have three segments of ten records each, and two of those are pruned.
 func TestPruneSegments_InterruptedAtEveryStep(t *testing.T) {
-	ctx, want := t.Context(), storage.Boundary{Seq: 20, Hash: [32]byte{7}, BeginsMS: 5}
+	ctx, want := t.Context(), journal.Boundary{Seq: 20, Hash: [32]byte{7}, BeginsMS: 5}
 	succeed := func(err error) {
 		t.Helper()
 		if err != nil {
@@ -56,7 +56,7 @@ func TestPruneSegments_InterruptedAtEveryStep(t *testing.T) {
 			})
 			succeed(err)
 			for first := uint64(1); first < 30; first += 10 {
-				_, err := w.Put(ctx, backup.SegmentManifest(1, storage.SegmentRef{First: first, Last: first + 9}), func(io.Writer) error { return nil })
+				_, err := w.Put(ctx, backup.SegmentManifest(1, journal.SegmentRef{First: first, Last: first + 9}), func(io.Writer) error { return nil })
 				succeed(err)
 			}
 			writers = append(writers, w)
@@ -72,12 +72,12 @@ func TestPruneSegments_InterruptedAtEveryStep(t *testing.T) {
 		for _, w := range writers {
 			b, err := w.Boundary(ctx, 1)
 			succeed(err)
-			absent := storage.Ranges{{First: b.Seq + 1, Last: 30}}
+			absent := journal.Ranges{{First: b.Seq + 1, Last: 30}}
 			for m, err := range w.Manifests(ctx, backup.KindSegment, 1) {
 				succeed(errors.Join(err, w.Check(ctx, m)))
-				absent = absent.Without(storage.Range{First: m.First, Last: m.Seq})
+				absent = absent.Without(journal.Range{First: m.First, Last: m.Seq})
 			}
-			if len(absent) > 0 || b != want && (b != storage.Boundary{} || !interrupted) {
+			if len(absent) > 0 || b != want && (b != journal.Boundary{} || !interrupted) {
 				t.Fatalf("after %d steps, the series has the boundary %+v and lacks %s", step, b, absent)
 			}
 		}

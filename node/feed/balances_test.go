@@ -10,7 +10,7 @@ import (
 	"google.golang.org/protobuf/testing/protocmp"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -56,7 +56,7 @@ func TestFollow_BalancesAreThoseAtTheCursor(t *testing.T) {
 			l.openRound(n)
 		}
 		opening := l.read(auditor, &edgereelv1.FollowRequest{After: &edgereelv1.Cursor{Shard: 1, Seq: uint64(len(l.ops) - 1)}}).events[0]
-		l.boundary = storage.Boundary{Seq: 8, BeginsMS: startMS}
+		l.boundary = journal.Boundary{Seq: 8, BeginsMS: startMS}
 		l.apply(&wallet.Clock{ReadingsMS: []int64{startMS + 1000}})
 		l.openRound(oldRounds)
 

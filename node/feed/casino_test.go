@@ -16,7 +16,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/token"
 	"github.com/edgereel/edgereel/node/seamless/reconcile"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -227,19 +227,19 @@ type meteredJournal struct {
 	casino *casino
 }
 
-func (j meteredJournal) Get(seq uint64) (storage.Record, error) {
+func (j meteredJournal) Get(seq uint64) (journal.Record, error) {
 	j.casino.reads++
 	rec, err := j.ledger.Get(seq)
 	if err == nil && j.casino.coldMS != 0 && j.ledger == j.casino.shards[1] {
 		if res, _ := wallet.DecodeResult(rec.Result); res.TimeMS < j.casino.coldMS {
-			return storage.Record{}, storage.ErrArchived
+			return journal.Record{}, journal.ErrArchived
 		}
 	}
 	return rec, err
 }
 
-func (j meteredJournal) Scan(from, to uint64, visit func(storage.Record) error) error {
-	return j.ledger.Scan(from, to, func(rec storage.Record) error {
+func (j meteredJournal) Scan(from, to uint64, visit func(journal.Record) error) error {
+	return j.ledger.Scan(from, to, func(rec journal.Record) error {
 		if _, err := j.Get(rec.Seq); err != nil {
 			return err
 		}

@@ -13,7 +13,7 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/token"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -92,7 +92,7 @@ func TestFollow_ClosingEventHasTheMode(t *testing.T) {
 		}
 		l.depositUpTo(len(l.ops) + int(1-step%2)).apply(&wallet.Play{PlayRequest: req, Basis: ev.Basis, Closed: step == steps, NextActions: 1})
 	}
-	for want, missing := range map[string]*storage.MissingError{"buy": nil, "": {Range: storage.Range{First: 1, Last: openingSeq}}} {
+	for want, missing := range map[string]*journal.MissingError{"buy": nil, "": {Range: journal.Range{First: 1, Last: openingSeq}}} {
 		l.missing = missing
 		got := l.read(auditor, &edgereelv1.FollowRequest{After: &edgereelv1.Cursor{Shard: 1, Seq: uint64(len(l.ops) - 1)}})
 		if len(got.events) != 1 || !got.events[0].GetClosesRound() || got.events[0].GetMode() != want {
@@ -155,7 +155,7 @@ func TestFollow_Cursors(t *testing.T) {
 		return c
 	}
 	without := func(l *ledger, first, last uint64, writtenOff bool) *ledger {
-		return &ledger{t: t, shard: l.shard, records: l.records, missing: &storage.MissingError{Range: storage.Range{First: first, Last: last}, WrittenOff: writtenOff}}
+		return &ledger{t: t, shard: l.shard, records: l.records, missing: &journal.MissingError{Range: journal.Range{First: first, Last: last}, WrittenOff: writtenOff}}
 	}
 	start := fromStart().GetAfter()
 	for name, c := range map[string]struct {

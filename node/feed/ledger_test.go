@@ -10,7 +10,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/token"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -32,9 +32,9 @@ type ledger struct {
 	mu          sync.Mutex
 	shard       *wallet.Shard
 	ops         []wallet.Op
-	records     []storage.Record
-	missing     *storage.MissingError
-	boundary    storage.Boundary
+	records     []journal.Record
+	missing     *journal.MissingError
+	boundary    journal.Boundary
 	partitioned bool
 }
 
@@ -70,7 +70,7 @@ func (l *ledger) apply(ops ...wallet.Op) {
 		}
 		r := out.Records[0]
 		l.ops = append(l.ops, op)
-		l.records = append(l.records, storage.Record{Epoch: r.Epoch, Seq: r.Seq, Prev: r.Prev, Leaf: r.Leaf, Input: r.Input, Result: r.Result})
+		l.records = append(l.records, journal.Record{Epoch: r.Epoch, Seq: r.Seq, Prev: r.Prev, Leaf: r.Leaf, Input: r.Input, Result: r.Result})
 	}
 }
 
@@ -116,7 +116,7 @@ func (l *ledger) Freeze() *wallet.Frozen {
 	return l.shard.Freeze()
 }
 
-func (l *ledger) Boundary() storage.Boundary { return l.boundary }
+func (l *ledger) Boundary() journal.Boundary { return l.boundary }
 
 func (l *ledger) ConfirmHead(context.Context) (uint64, error) {
 	l.mu.Lock()
@@ -133,18 +133,18 @@ func (l *ledger) Last() (uint64, [32]byte) {
 	return uint64(len(l.records)), l.shard.Head().Hash
 }
 
-func (l *ledger) Get(seq uint64) (storage.Record, error) {
+func (l *ledger) Get(seq uint64) (journal.Record, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if m := l.missing; m != nil && m.Range.First <= seq && seq <= m.Range.Last {
-		return storage.Record{}, m
+		return journal.Record{}, m
 	}
 	return l.records[seq-1], nil
 }
 
-func (l *ledger) Scan(from, to uint64, visit func(storage.Record) error) (err error) {
+func (l *ledger) Scan(from, to uint64, visit func(journal.Record) error) (err error) {
 	for seq := from; seq <= to && err == nil; seq++ {
-		var rec storage.Record
+		var rec journal.Record
 		if rec, err = l.Get(seq); err == nil {
 			err = visit(rec)
 		}

@@ -7,7 +7,7 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/node/audit"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -90,7 +90,7 @@ func (r *reader) seek(req *edgereelv1.FollowRequest, confirmed uint64) (rewind *
 		return rewind, nil
 	}
 	rec, err := r.replica.Journal.Get(r.seq)
-	if _, missing := errors.AsType[*storage.MissingError](err); missing {
+	if _, missing := errors.AsType[*journal.MissingError](err); missing {
 		return rewind, nil // visit checks the hash against the next record
 	} else if err != nil {
 		return nil, audit.ReadError(r.seq, err)
@@ -110,7 +110,7 @@ func (r *reader) checkHash(stored wallet.Hash) error {
 }
 
 // advance moves to a record and returns its result.
-func (r *reader) advance(rec *storage.Record) (*wallet.Result, error) {
+func (r *reader) advance(rec *journal.Record) (*wallet.Result, error) {
 	res, err := wallet.DecodeResult(rec.Result)
 	if err != nil {
 		return nil, fmt.Errorf("decode record %d of shard %d: %w", rec.Seq, r.shard, err)
@@ -126,7 +126,7 @@ var errBatchFull = errors.New("the batch is full")
 func (r *reader) read(res *edgereelv1.FollowResponse, to uint64) error {
 	from, size := r.seq+1, 0
 	var failed error
-	err := r.replica.Journal.Scan(from, to, func(rec storage.Record) error {
+	err := r.replica.Journal.Scan(from, to, func(rec journal.Record) error {
 		if failed = r.visit(res, &rec); failed != nil {
 			return failed
 		}
@@ -138,7 +138,7 @@ func (r *reader) read(res *edgereelv1.FollowResponse, to uint64) error {
 	if failed != nil || r.seq >= from {
 		return failed // a read error recurs at the start of the next batch
 	}
-	if storage.IsPruned(err) {
+	if journal.IsPruned(err) {
 		b := audit.BoundaryOf(r.replica.Journal)
 		if r.seq != 0 {
 			return r.overtaken(r.seq, b)
@@ -156,13 +156,13 @@ func (r *reader) read(res *edgereelv1.FollowResponse, to uint64) error {
 }
 
 // overtaken returns the error for a cursor whose next events have been pruned.
-func (r *reader) overtaken(seq uint64, b storage.Boundary) error {
+func (r *reader) overtaken(seq uint64, b journal.Boundary) error {
 	return api.RefuseWithHint("pruned", "Start again without a cursor. The events in between can no longer be delivered.",
 		"the cursor is at sequence %d, but shard %d has deleted its history up to %d after the retention term", seq, r.shard, b.Seq)
 }
 
 // visit moves to the next record, and adds its event to the response if the caller may see it.
-func (r *reader) visit(response *edgereelv1.FollowResponse, rec *storage.Record) error {
+func (r *reader) visit(response *edgereelv1.FollowResponse, rec *journal.Record) error {
 	if rec.Epoch > r.epochs.newest().GetEpoch() {
 		return errCatchingUp()
 	}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/edgereel/edgereel/api"
 	"github.com/edgereel/edgereel/node/seamless/reconcile"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/testkit/tier"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -141,7 +141,7 @@ func TestReconcile_ADayCostsADay(t *testing.T) {
 		},
 		"restored without old segments": func(c *casino) {
 			c.shards[1] = c.shards[1].restoredOffline(len(c.shards[1].ops), "b")
-			c.shards[1].missing = &storage.MissingError{Range: storage.Range{First: 1, Last: 100}}
+			c.shards[1].missing = &journal.MissingError{Range: journal.Range{First: 1, Last: 100}}
 		},
 	} {
 		var reads []int64

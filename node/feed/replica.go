@@ -10,7 +10,7 @@ import (
 
 	"github.com/edgereel/edgereel/api"
 	"github.com/edgereel/edgereel/node/audit"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -72,14 +72,14 @@ func (r *Replica) hasOperator(name string) (ok bool) {
 
 // writtenOff returns the end of the written-off range that caused a read error.
 func writtenOff(err error) (lastSeq uint64, ok bool) {
-	if missing, ok := errors.AsType[*storage.MissingError](err); ok && missing.WrittenOff {
+	if missing, ok := errors.AsType[*journal.MissingError](err); ok && missing.WrittenOff {
 		return missing.Range.Last, true
 	}
 	return 0, false
 }
 
 // recordFrom returns the first record at or after seq that is neither pruned nor written off.
-func (r *Replica) recordFrom(seq uint64) (storage.Record, error) {
+func (r *Replica) recordFrom(seq uint64) (journal.Record, error) {
 	for seq = max(seq, audit.BoundaryOf(r.Journal).Seq+1); ; {
 		rec, err := r.Journal.Get(seq)
 		last, ok := writtenOff(err)

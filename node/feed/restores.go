@@ -9,7 +9,7 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/node/audit"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -33,7 +33,7 @@ func (r *Replica) resumedMS(seq, confirmed uint64, stoppedMS int64) (timeMS int6
 		}
 	}
 	for seq < confirmed {
-		err := r.Journal.Scan(seq+1, confirmed, func(rec storage.Record) error {
+		err := r.Journal.Scan(seq+1, confirmed, func(rec journal.Record) error {
 			res, err := wallet.DecodeResult(rec.Result)
 			if err != nil {
 				return err
@@ -59,7 +59,7 @@ func (r *Replica) resumedMS(seq, confirmed uint64, stoppedMS int64) (timeMS int6
 
 // addVoided adds the payment that a record reserves, if the caller may see it. It is not an event,
 // because released consumers take every event with a transaction id for a payment.
-func (r *reader) addVoided(response *edgereelv1.FollowResponse, rec *storage.Record) error {
+func (r *reader) addVoided(response *edgereelv1.FollowResponse, rec *journal.Record) error {
 	op, err := wallet.DecodeOp(rec.Input)
 	if err != nil {
 		return fmt.Errorf("decode record %d of shard %d: %w", rec.Seq, r.shard, err)

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -20,7 +20,7 @@ func TestFollow_NewEpochHasTheLostInterval(t *testing.T) {
 			t.Errorf("version %d, before the first leader: %s", version, got.outline())
 		}
 		l.apply(&wallet.Clock{ReadingsMS: []int64{resumedMS}}, &wallet.Clock{ReadingsMS: []int64{resumedMS + 60_000}})
-		for _, l.missing = range []*storage.MissingError{nil, {Range: storage.Range{First: 13, Last: 15}, WrittenOff: true}} {
+		for _, l.missing = range []*journal.MissingError{nil, {Range: journal.Range{First: 13, Last: 15}, WrittenOff: true}} {
 			request := fromStart()
 			request.After.Seq = 10
 			got, want := l.read(auditor, request), fmt.Sprintf("map[cluster:b lost_from_ms:%d lost_until_ms:%d]", int64(startMS), int64(resumedMS))

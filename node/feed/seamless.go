@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/wallet"
 	"github.com/edgereel/edgereel/wallet/amounts"
 )
@@ -121,7 +121,7 @@ func (r *Replica) lastOfWallet(id wallet.ID, beforeSeq uint64) uint64 {
 		if _, res := r.read(seq); res != nil {
 			return res, nil
 		}
-		return nil, storage.ErrNotFound
+		return nil, journal.ErrNotFound
 	}
 	at, err := read(view.LastSeq)
 	if err == nil {

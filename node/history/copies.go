@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 )
 
 // CheckFetched returns an error while a node lacks a segment or key file that one of the voters has.
@@ -17,7 +17,7 @@ func (s *Service) CheckFetched(ctx context.Context, shard uint32, node string, v
 	if known, _ := s.KeyFiles(shard); err != nil || len(own.Unavailable)+len(own.MissingKeyFiles) == 0 && own.KeyFiles >= known {
 		return err
 	}
-	var held, keyFiles storage.Ranges
+	var held, keyFiles journal.Ranges
 	s.askEach(ctx, voters, question{Shard: shard}, func(r response) bool {
 		if r.err == nil {
 			held, keyFiles = held.With(r.held()...), keyFiles.With(r.heldKeyFiles()...)

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 )
 
 // Method is the mesh call that asks a voter which segments it holds. Its messages are JSON.
@@ -24,7 +24,7 @@ var errDown = errors.New("it is down")
 type question struct {
 	Shard uint32 `json:"shard"`
 	// ConfirmLost makes the voter search its disk and archive for this range.
-	ConfirmLost *storage.Range `json:"confirm_lost,omitempty"`
+	ConfirmLost *journal.Range `json:"confirm_lost,omitempty"`
 	// Roots asks for RootsSeq.
 	Roots bool `json:"roots,omitempty"`
 }
@@ -32,11 +32,11 @@ type question struct {
 // holdings describes one voter's sealed segments.
 type holdings struct {
 	SealedSeq   uint64         `json:"sealed_seq"`
-	Unavailable storage.Ranges `json:"unavailable"`
+	Unavailable journal.Ranges `json:"unavailable"`
 	// KeyFiles counts the shard's files of idempotency keys, as far as the voter has applied
 	// its log. MissingKeyFiles has the numbers of those that it lacks, from 1.
 	KeyFiles        uint64         `json:"key_files,omitzero"`
-	MissingKeyFiles storage.Ranges `json:"missing_key_files,omitempty"`
+	MissingKeyFiles journal.Ranges `json:"missing_key_files,omitempty"`
 	// LacksKeys is true while the voter cannot look up keys, for want of files or of their index.
 	LacksKeys bool `json:"lacks_keys,omitzero"`
 	// RootsSeq is the end of the segments whose Merkle roots the voter has stored.
@@ -47,17 +47,17 @@ type holdings struct {
 	Digest    [32]byte `json:"digest,omitzero"`
 }
 
-func holdingsOf(journal *storage.Journal) holdings {
+func holdingsOf(journal *journal.Journal) holdings {
 	last, _ := journal.Last()
 	return holdings{SealedSeq: last - last%uint64(journal.SegmentRecords()), Unavailable: journal.Unavailable()}
 }
 
-func (h holdings) held() storage.Ranges {
-	return storage.Ranges{}.With(storage.Range{First: 1, Last: h.SealedSeq}).Without(h.Unavailable...)
+func (h holdings) held() journal.Ranges {
+	return journal.Ranges{}.With(journal.Range{First: 1, Last: h.SealedSeq}).Without(h.Unavailable...)
 }
 
-func (h holdings) heldKeyFiles() storage.Ranges {
-	return storage.Ranges{}.With(storage.Range{First: 1, Last: h.KeyFiles}).Without(h.MissingKeyFiles...)
+func (h holdings) heldKeyFiles() journal.Ranges {
+	return journal.Ranges{}.With(journal.Range{First: 1, Last: h.KeyFiles}).Without(h.MissingKeyFiles...)
 }
 
 // Serve handles Method.
@@ -74,15 +74,15 @@ func (s *Service) Serve(ctx context.Context, body []byte) ([]byte, error) {
 }
 
 func (s *Service) respond(ctx context.Context, q question) (holdings, error) {
-	journal := s.Journal(q.Shard)
-	if journal == nil {
+	j := s.Journal(q.Shard)
+	if j == nil {
 		return holdings{}, fmt.Errorf("no replica of shard %d", q.Shard)
 	}
-	h := holdingsOf(journal)
+	h := holdingsOf(j)
 	h.KeyFiles, h.MissingKeyFiles = s.KeyFiles(q.Shard)
 	h.LacksKeys = s.LacksKeys != nil && s.LacksKeys(q.Shard)
 	// What is left of pruned history is its roots, and the last copy of those must be kept too.
-	h.Unavailable = h.Unavailable.With(storage.Range{First: s.Roots(q.Shard) + 1, Last: journal.Boundary().Seq})
+	h.Unavailable = h.Unavailable.With(journal.Range{First: s.Roots(q.Shard) + 1, Last: j.Boundary().Seq})
 	if q.Roots {
 		var err error
 		if h.RootsSeq, err = s.RootsSeq(q.Shard); err != nil {
@@ -90,10 +90,10 @@ func (s *Service) respond(ctx context.Context, q question) (holdings, error) {
 		}
 	}
 	if r := q.ConfirmLost; r != nil {
-		if err := journal.ConfirmLost(ctx, *r); err != nil {
+		if err := j.ConfirmLost(ctx, *r); err != nil {
 			h.Objection = err.Error()
 		}
-		ref, _ := journal.SegmentAt(r.Last + 1 - uint64(journal.SegmentRecords()))
+		ref, _ := j.SegmentAt(r.Last + 1 - uint64(j.SegmentRecords()))
 		h.Digest = ref.Digest
 	}
 	return h, nil

@@ -7,7 +7,7 @@ import (
 
 	"github.com/edgereel/edgereel/api"
 	"github.com/edgereel/edgereel/node/mesh/meshcall"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 )
 
 // AllowRemoval returns an error while a running voter may hold the only reachable copy of
@@ -51,7 +51,7 @@ func (s *Service) checkKeyFilesStay(ctx context.Context, shard uint32, node stri
 	if silent {
 		leaving.KeyFiles, _ = s.KeyFiles(shard)
 	}
-	var copied storage.Ranges
+	var copied journal.Ranges
 	s.askEach(ctx, staying, question{Shard: shard}, func(r response) bool {
 		if r.err != nil {
 			return true
@@ -69,8 +69,8 @@ func (s *Service) checkKeyFilesStay(ctx context.Context, shard uint32, node stri
 
 // lackedByAll returns the records that are missing on all of the voters that respond. It
 // fails if some are running but none responds.
-func (s *Service) lackedByAll(ctx context.Context, shard uint32, voters []string) (lacking storage.Ranges, err error) {
-	var held storage.Ranges
+func (s *Service) lackedByAll(ctx context.Context, shard uint32, voters []string) (lacking journal.Ranges, err error) {
+	var held journal.Ranges
 	responded := false
 	s.askEach(ctx, voters, question{Shard: shard}, func(r response) bool {
 		switch {

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/edgereel/edgereel/api"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 )
 
 // voters responds for the nodes that have holdings. All others time out.
@@ -21,15 +21,15 @@ func (v voters) Call(_ context.Context, node, _ string, _ []byte) ([]byte, error
 	return nil, errors.New("timeout")
 }
 
-func keyFilesOf(h holdings) func(uint32) (uint64, storage.Ranges) {
-	return func(uint32) (uint64, storage.Ranges) { return h.KeyFiles, h.MissingKeyFiles }
+func keyFilesOf(h holdings) func(uint32) (uint64, journal.Ranges) {
+	return func(uint32) (uint64, journal.Ranges) { return h.KeyFiles, h.MissingKeyFiles }
 }
 
 // lacking describes a voter that has three key files, except those with the given numbers.
 func lacking(numbers ...uint64) holdings {
 	h := holdings{KeyFiles: 3}
 	for _, n := range numbers {
-		h.MissingKeyFiles = h.MissingKeyFiles.With(storage.Range{First: n, Last: n})
+		h.MissingKeyFiles = h.MissingKeyFiles.With(journal.Range{First: n, Last: n})
 	}
 	return h
 }

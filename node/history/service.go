@@ -13,7 +13,7 @@ import (
 	"github.com/edgereel/edgereel/internal/wait"
 	"github.com/edgereel/edgereel/node/audit"
 	"github.com/edgereel/edgereel/node/mesh/meshcall"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 )
 
 const (
@@ -26,10 +26,10 @@ const (
 type Service struct {
 	Node string
 	// Journal returns this node's journal of a shard, or nil.
-	Journal func(shard uint32) *storage.Journal
+	Journal func(shard uint32) *journal.Journal
 	// KeyFiles counts a shard's files of idempotency keys, and lists the numbers of those
 	// that this node lacks, from 1.
-	KeyFiles func(shard uint32) (count uint64, missing storage.Ranges)
+	KeyFiles func(shard uint32) (count uint64, missing journal.Ranges)
 	// LacksKeys, which is optional, reports whether this node cannot look up a shard's keys yet.
 	LacksKeys func(shard uint32) bool
 	// Voters returns a shard's voters, or none if there is no such shard.
@@ -39,10 +39,10 @@ type Service struct {
 	Mesh meshcall.Mesh
 	// Record replicates a write-off, and WriteOffs lists the recorded ones.
 	Record    func(ctx context.Context, req *edgereelv1.WriteOffRequest, digest [32]byte) error
-	WriteOffs func(shard uint32) []storage.WriteOff
+	WriteOffs func(shard uint32) []journal.WriteOff
 	// Boundary returns the end of a shard's pruned history, and Roots the sequence up to which this
 	// node has its Merkle roots.
-	Boundary func(shard uint32) storage.Boundary
+	Boundary func(shard uint32) journal.Boundary
 	Roots    func(shard uint32) uint64
 	// RootsSeq returns the end of the segments whose Merkle roots this node has stored.
 	RootsSeq func(shard uint32) (uint64, error)
@@ -51,18 +51,18 @@ type Service struct {
 	Log    *slog.Logger
 
 	mu   sync.Mutex
-	lost map[uint32]storage.Ranges
+	lost map[uint32]journal.Ranges
 }
 
 // Run keeps a shard's status and metrics up to date until ctx is done.
-func (s *Service) Run(ctx context.Context, shard uint32, journal *storage.Journal) {
-	var checked storage.Ranges
+func (s *Service) Run(ctx context.Context, shard uint32, j *journal.Journal) {
+	var checked journal.Ranges
 	for surveys := 1; ; surveys++ {
-		s.survey(ctx, shard, journal)
+		s.survey(ctx, shard, j)
 		if surveys%surveysPerSearch == 0 {
-			s.searchWrittenOff(ctx, shard, journal)
+			s.searchWrittenOff(ctx, shard, j)
 		}
-		checked = s.checkWrittenOff(ctx, shard, journal, checked)
+		checked = s.checkWrittenOff(ctx, shard, j, checked)
 		if !wait.Next(ctx, surveyEvery) {
 			return
 		}
@@ -70,7 +70,7 @@ func (s *Service) Run(ctx context.Context, shard uint32, journal *storage.Journa
 }
 
 // searchWrittenOff has the journal fetch written-off segments that were put back on another voter.
-func (s *Service) searchWrittenOff(ctx context.Context, shard uint32, journal *storage.Journal) {
+func (s *Service) searchWrittenOff(ctx context.Context, shard uint32, journal *journal.Journal) {
 	writtenOff := journal.WrittenOff()
 	if len(writtenOff) == 0 {
 		return
@@ -86,7 +86,7 @@ func (s *Service) searchWrittenOff(ctx context.Context, shard uint32, journal *s
 // checkWrittenOff reads the written-off segments that are not in checked and seem to be
 // available. A new voter trusts the file names in a shared archive, so it would otherwise
 // take a corrupt file for an intact one.
-func (s *Service) checkWrittenOff(ctx context.Context, shard uint32, journal *storage.Journal, checked storage.Ranges) storage.Ranges {
+func (s *Service) checkWrittenOff(ctx context.Context, shard uint32, journal *journal.Journal, checked journal.Ranges) journal.Ranges {
 	for _, w := range s.WriteOffs(shard) {
 		unchecked := holdingsOf(journal).held().Within(w.Range).Without(checked...)
 		_ = journal.VerifyRanges(ctx, unchecked, context.Context.Err) // the journal marks what is corrupt
@@ -97,9 +97,9 @@ func (s *Service) checkWrittenOff(ctx context.Context, shard uint32, journal *st
 
 // survey finds out which of this node's missing segments no other voter has. While a
 // voter does not respond, no further segment is called lost.
-func (s *Service) survey(ctx context.Context, shard uint32, journal *storage.Journal) {
-	inOrigin := journal.InOrigin() // first, so that a segment that is being copied never looks missing
-	missing := s.unavailable(shard, journal).Without(journal.WrittenOff()...).Without(inOrigin...)
+func (s *Service) survey(ctx context.Context, shard uint32, j *journal.Journal) {
+	inOrigin := j.InOrigin() // first, so that a segment that is being copied never looks missing
+	missing := s.unavailable(shard, j).Without(j.WrittenOff()...).Without(inOrigin...)
 	lost, earlier := missing, s.lostIn(shard)
 	for _, voter := range s.Voters(shard) {
 		if len(lost) == 0 {
@@ -118,24 +118,24 @@ func (s *Service) survey(ctx context.Context, shard uint32, journal *storage.Jou
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.lost == nil {
-		s.lost = map[uint32]storage.Ranges{}
+		s.lost = map[uint32]journal.Ranges{}
 	}
 	s.lost[shard] = lost
 }
 
 // unavailable omits pruned history even if the journal has yet to learn of it.
-func (s *Service) unavailable(shard uint32, journal *storage.Journal) storage.Ranges {
-	return journal.Unavailable().Without(storage.Range{First: 1, Last: s.Boundary(shard).Seq})
+func (s *Service) unavailable(shard uint32, j *journal.Journal) journal.Ranges {
+	return j.Unavailable().Without(journal.Range{First: 1, Last: s.Boundary(shard).Seq})
 }
 
-func (s *Service) lostIn(shard uint32) storage.Ranges {
+func (s *Service) lostIn(shard uint32) journal.Ranges {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.lost[shard]
 }
 
 // Describe adds the missing, lost and written-off ranges to the status of a local replica.
-func (s *Service) Describe(status *edgereelv1.ShardStatus, journal *storage.Journal) {
+func (s *Service) Describe(status *edgereelv1.ShardStatus, journal *journal.Journal) {
 	writtenOff := journal.WrittenOff()
 	missing := s.unavailable(status.GetShard(), journal).Without(writtenOff...)
 	status.Missing, status.WrittenOff = audit.SequenceRanges(missing), audit.SequenceRanges(writtenOff)

@@ -9,12 +9,12 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/node/mesh/relay"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 )
 
 // WriteOff records that a range of segments is lost, once every voter has confirmed it.
 func (s *Service) WriteOff(ctx context.Context, req *edgereelv1.WriteOffRequest) (*edgereelv1.WriteOffResponse, error) {
-	lost := storage.Range{First: req.GetSequences().GetFromSeq(), Last: req.GetSequences().GetToSeq()}
+	lost := journal.Range{First: req.GetSequences().GetFromSeq(), Last: req.GetSequences().GetToSeq()}
 	voters := s.Voters(req.GetShard())
 	switch {
 	case strings.TrimSpace(req.GetReason()) == "":
@@ -44,7 +44,7 @@ func (s *Service) WriteOff(ctx context.Context, req *edgereelv1.WriteOffRequest)
 
 // ConfirmRootless returns nil only if every voter responds that it has neither a segment in the
 // range nor the Merkle root of one. No voter can then have signed a checkpoint over them.
-func (s *Service) ConfirmRootless(ctx context.Context, shard uint32, lost storage.Range) (objection error) {
+func (s *Service) ConfirmRootless(ctx context.Context, shard uint32, lost journal.Range) (objection error) {
 	voters := s.Voters(shard)
 	if len(voters) == 0 {
 		return fmt.Errorf("the voters of shard %d are unknown", shard)

@@ -9,7 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -86,7 +86,7 @@ func (s *Service) findPlayer(ctx context.Context, call *Call, req *edgereelv1.Fi
 	}
 	noted, err := s.commitKeyed(ctx, call, wallet.ID(person[:16]), op, decide, func() (wallet.Op, error) { return op, nil })
 	// An order that changes nothing repeats the one in force, whose record may be pruned.
-	repeated := storage.IsPruned(err)
+	repeated := journal.IsPruned(err)
 	if err != nil && !repeated && (asked != nil || !isCode(err, wallet.CodeUnknownWallet)) { // the empty read is only a barrier, and always fails with this code
 		return nil, err
 	}
@@ -153,7 +153,7 @@ func (s *Service) blockWallet(ctx context.Context, call *Call, req *edgereelv1.B
 	}
 	op := s.order(call, req.GetOrder())
 	op.Wallet = id
-	if _, err := s.commitOwn(ctx, call, id, op); err != nil && !storage.IsPruned(err) { // only a repeated order reads its record
+	if _, err := s.commitOwn(ctx, call, id, op); err != nil && !journal.IsPruned(err) { // only a repeated order reads its record
 		return nil, err
 	}
 	ended, err := s.endSessions(ctx, call, id, 0)

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/testkit/oneshard"
 )
 
@@ -124,7 +124,7 @@ func TestLegacyBlock_WorksWithoutItsJournalRecord(t *testing.T) {
 	if _, err := serve[*edgereelv1.FindPlayerResponse](b, request, ""); err != nil {
 		t.Fatal(err)
 	}
-	b.Break(storage.ErrArchived)
+	b.Break(journal.ErrArchived)
 	shown, err := serve[*edgereelv1.OperatorGetWalletResponse](b, &edgereelv1.OperatorGetWalletRequest{Wallet: b.wallet.String()}, "")
 	if block := shown.GetBlock(); !block.GetWithdrawals() || block.GetReason() != "" {
 		t.Errorf("the wallet's block is {%v}, %v", block, err)

@@ -9,7 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/wallet"
 	"github.com/edgereel/edgereel/wallet/amounts"
 )
@@ -43,7 +43,7 @@ func (s *Service) describeCasinoTransaction(ctx context.Context, call *Call, w w
 		return res, nil
 	}
 	err = search.inJournal(res, found.View.LastSeq, cursor)
-	if storage.IsPruned(err) {
+	if journal.IsPruned(err) {
 		res.State, res.Meaning = stateUnknown, "The operations that are kept do not have it, but older ones were deleted after the retention term. It may have been applied."
 		return res, nil
 	}

@@ -11,7 +11,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/node/leader"
 	"github.com/edgereel/edgereel/node/seamless/pam"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 )
 
 func (p *casinoPlayer) lookUp(t *testing.T, id, cursor, state, meaning string) *edgereelv1.LookUpTransactionResponse {
@@ -85,7 +85,7 @@ func TestLookUpTransaction_FollowsABetThatIsCancelled(t *testing.T) {
 // unscannable is a journal whose archive is unavailable for a scan.
 type unscannable struct{ leader.Journal }
 
-func (unscannable) Scan(_, _ uint64, _ func(storage.Record) error) error { return storage.ErrArchived }
+func (unscannable) Scan(_, _ uint64, _ func(journal.Record) error) error { return journal.ErrArchived }
 
 func TestLookUpTransaction_SaysNeverSeenOnlyAfterTheLastRecord(t *testing.T) {
 	withCasino(t, func(t *testing.T, c *casinoBench) {
@@ -123,9 +123,9 @@ type prunedUpTo struct {
 	seq uint64
 }
 
-func (j prunedUpTo) Get(seq uint64) (storage.Record, error) {
+func (j prunedUpTo) Get(seq uint64) (journal.Record, error) {
 	if seq <= j.seq {
-		return storage.Record{}, &storage.MissingError{Pruned: true}
+		return journal.Record{}, &journal.MissingError{Pruned: true}
 	}
 	return j.Journal.Get(seq)
 }

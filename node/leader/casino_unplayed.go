@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -62,7 +62,7 @@ func (c *casinoSearch) latestOfBet(afterSeq, headSeq uint64) (latest wallet.Op, 
 		if to < headSeq && (headSeq-to >= mostRead || c.s.cfg.Now().After(deadline)) {
 			return nil, false, nil
 		}
-		err := c.s.cfg.Journal.Scan(max(afterSeq, to-min(unplayedWindow, to))+1, to, func(rec storage.Record) error {
+		err := c.s.cfg.Journal.Scan(max(afterSeq, to-min(unplayedWindow, to))+1, to, func(rec journal.Record) error {
 			if !bytes.Contains(rec.Input, c.item.Bet[:]) || !bytes.Contains(rec.Input, c.id[:]) {
 				return c.ctx.Err()
 			}

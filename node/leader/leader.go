@@ -26,7 +26,7 @@ import (
 	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/node/rounds"
 	"github.com/edgereel/edgereel/node/rounds/previewdraws"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -57,10 +57,10 @@ type Directory interface {
 
 // Journal reads the shard's operations.
 type Journal interface {
-	// Get returns one record, or storage.ErrNotFound.
-	Get(seq uint64) (storage.Record, error)
+	// Get returns one record, or journal.ErrNotFound.
+	Get(seq uint64) (journal.Record, error)
 	// Scan calls fn for the records of a range in order.
-	Scan(from, to uint64, fn func(storage.Record) error) error
+	Scan(from, to uint64, fn func(journal.Record) error) error
 	// Last returns the last sequence and the chain hash after it.
 	Last() (seq uint64, hash [32]byte)
 }

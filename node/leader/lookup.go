@@ -12,7 +12,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/consensus"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -34,7 +34,7 @@ func (s *Service) lookUpStep(ctx context.Context, call *Call, req *edgereelv1.Lo
 		return nil, err
 	}
 	res, err := s.findStep(ctx, call, sess, req.GetStep())
-	if storage.IsPruned(err) {
+	if journal.IsPruned(err) {
 		return nil, refuse(codePruned, "step %d of session %s precedes the history that is kept after the retention term", req.GetStep(), sess)
 	}
 	if err != nil {
@@ -219,7 +219,7 @@ func (f *finder) read(from, window uint64) error {
 	if from > to {
 		return nil
 	}
-	return f.service.cfg.Journal.Scan(from, to, func(rec storage.Record) error { //nolint:wrapcheck // search says what it looked for
+	return f.service.cfg.Journal.Scan(from, to, func(rec journal.Record) error { //nolint:wrapcheck // search says what it looked for
 		f.count++
 		res, err := wallet.DecodeResult(rec.Result)
 		if err != nil {

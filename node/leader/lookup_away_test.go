@@ -13,7 +13,7 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/node/leader"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/testkit/oneshard"
 	"github.com/edgereel/edgereel/testkit/tier"
 	"github.com/edgereel/edgereel/wallet"
@@ -33,20 +33,20 @@ func (j *gap) read(seq uint64) error {
 		j.onRead()
 	}
 	if j.first <= seq && seq <= j.last {
-		return cmp.Or(j.err, fmt.Errorf("%w: is it mounted?", storage.ErrArchived))
+		return cmp.Or(j.err, fmt.Errorf("%w: is it mounted?", journal.ErrArchived))
 	}
 	return nil
 }
 
-func (j *gap) Get(seq uint64) (storage.Record, error) {
+func (j *gap) Get(seq uint64) (journal.Record, error) {
 	if err := j.read(seq); err != nil {
-		return storage.Record{}, err
+		return journal.Record{}, err
 	}
 	return j.Journal.Get(seq)
 }
 
-func (j *gap) Scan(from, to uint64, fn func(storage.Record) error) error {
-	return j.Journal.Scan(from, to, func(r storage.Record) error {
+func (j *gap) Scan(from, to uint64, fn func(journal.Record) error) error {
+	return j.Journal.Scan(from, to, func(r journal.Record) error {
 		if err := j.read(r.Seq); err != nil {
 			return err
 		}
@@ -137,10 +137,10 @@ func TestRepeat_ArchivedIsUnresolved(t *testing.T) {
 				last, _ := b.Last()
 				after = append(after, last)
 			}
-			journal := &gap{first: 1}
-			b.restart(func(cfg *leader.Config) { journal.Journal, cfg.Journal = cfg.Journal, journal })
+			j := &gap{first: 1}
+			b.restart(func(cfg *leader.Config) { j.Journal, cfg.Journal = cfg.Journal, j })
 			for _, step := range []uint64{1, steps} {
-				journal.last = after[step-1]
+				j.last = after[step-1]
 				_, err := b.play(session, step, "")
 				refused(t, err, unknown, "unresolved")
 				_, err = serve[*edgereelv1.PlayResponse](b, &edgereelv1.LookUpStepRequest{Wallet: b.wallet.String(), Session: session, Step: step}, "")
@@ -149,7 +149,7 @@ func TestRepeat_ArchivedIsUnresolved(t *testing.T) {
 			_, err := serve[*edgereelv1.OpenSessionResponse](b, opening, "")
 			refused(t, err, unknown, "unresolved")
 			for code, writtenOff := range map[string]bool{"unresolved": false, "written_off": true} {
-				journal.err = &storage.MissingError{WrittenOff: writtenOff}
+				j.err = &journal.MissingError{WrittenOff: writtenOff}
 				for _, step := range []uint64{1, steps} {
 					_, err := b.play(session, step, "")
 					refused(t, err, unknown, code)

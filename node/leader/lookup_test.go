@@ -9,7 +9,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/node/leader"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/testkit/oneshard"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -20,13 +20,13 @@ type counted struct {
 	read int
 }
 
-func (j *counted) Get(seq uint64) (storage.Record, error) {
+func (j *counted) Get(seq uint64) (journal.Record, error) {
 	j.read++
 	return j.Journal.Get(seq)
 }
 
-func (j *counted) Scan(from, to uint64, fn func(storage.Record) error) error {
-	return j.Journal.Scan(from, to, func(r storage.Record) error {
+func (j *counted) Scan(from, to uint64, fn func(journal.Record) error) error {
+	return j.Journal.Scan(from, to, func(r journal.Record) error {
 		j.read++
 		return fn(r)
 	})

@@ -9,6 +9,7 @@ import (
 
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -36,7 +37,7 @@ func (s *Service) recorded(ctx context.Context, id wallet.ID, seq uint64) (*wall
 // again.
 func (s *Service) record(ctx context.Context, id wallet.ID, seq uint64) (*wallet.Record, error) {
 	rec, err := s.cfg.Journal.Get(seq)
-	if errors.Is(err, storage.ErrNotFound) {
+	if errors.Is(err, journal.ErrNotFound) {
 		_, err = s.cfg.Group.Submit(ctx, consensus.Task{
 			Wallet: id,
 			Prepare: func(context.Context, func(func(*wallet.Shard))) (wallet.Op, *wallet.Result, error) {
@@ -76,15 +77,15 @@ const codeWrittenOff wallet.Code = "written_off"
 
 // isGap reports whether err means that this node cannot read a committed record.
 func isGap(err error) bool {
-	var missing *storage.MissingError
-	return errors.As(err, &missing) || errors.Is(err, storage.ErrArchived) || storage.IsDamage(err) || errors.Is(err, fs.ErrNotExist) || errors.Is(err, io.EOF)
+	var missing *journal.MissingError
+	return errors.As(err, &missing) || errors.Is(err, journal.ErrArchived) || storage.IsDamage(err) || errors.Is(err, fs.ErrNotExist) || errors.Is(err, io.EOF)
 }
 
 // unreadable converts a journal read error to an error for the client. The record may be
 // the caller's own operation, so the effect is never "not applied" (PROTOCOL 6). File
 // names and the archive's location are logged but not shown to players.
 func (s *Service) unreadable(ctx context.Context, seq uint64, err error) error {
-	var missing *storage.MissingError
+	var missing *journal.MissingError
 	switch {
 	case !isGap(err):
 		return err
@@ -94,9 +95,9 @@ func (s *Service) unreadable(ctx context.Context, seq uint64, err error) error {
 		return &prunedError{&wallet.Refusal{Effect: wallet.Unknown, Code: wallet.CodeKeyExpired, Detail: missing.Error()}, missing}
 	case missing != nil:
 		err = missing
-	case errors.Is(err, storage.ErrArchived):
+	case errors.Is(err, journal.ErrArchived):
 		s.cfg.Logger.ErrorContext(ctx, "cannot read a committed operation from the archive", "shard", s.cfg.Shard, "shard_seq", seq, "error", err)
-		err = storage.ErrArchived
+		err = journal.ErrArchived
 	default:
 		s.cfg.Logger.ErrorContext(ctx, "cannot read a committed operation from the journal", "shard", s.cfg.Shard, "shard_seq", seq, "error", err)
 		err = fmt.Errorf("the journal of shard %d is corrupt or missing at or after sequence %d", s.cfg.Shard, seq)
@@ -104,10 +105,10 @@ func (s *Service) unreadable(ctx context.Context, seq uint64, err error) error {
 	return &consensus.Error{Effect: wallet.Unknown, Code: consensus.CodeUnresolved, Err: err}
 }
 
-// prunedError is the refusal for a record that has been pruned. It also satisfies [storage.IsPruned].
+// prunedError is the refusal for a record that has been pruned. It also satisfies [journal.IsPruned].
 type prunedError struct {
 	refusal *wallet.Refusal
-	cause   *storage.MissingError
+	cause   *journal.MissingError
 }
 
 func (e *prunedError) Error() string   { return e.refusal.Error() }

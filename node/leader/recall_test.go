@@ -9,7 +9,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/node/leader"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/testkit/oneshard"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -48,11 +48,11 @@ type behind struct {
 	missed int
 }
 
-func (j *behind) Get(seq uint64) (storage.Record, error) {
+func (j *behind) Get(seq uint64) (journal.Record, error) {
 	if j.shown < j.Entries() {
 		j.shown = j.Entries() + 1
 		j.missed++
-		return storage.Record{}, storage.ErrNotFound
+		return journal.Record{}, journal.ErrNotFound
 	}
 	return j.Shard.Get(seq)
 }

@@ -11,7 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/wallet"
 	"github.com/edgereel/edgereel/wallet/amounts"
 	"github.com/edgereel/edgereel/wallet/jackpot"
@@ -22,7 +22,7 @@ import (
 // journal read, and wallet.FindBack says what finding the first page adds.
 func (s *Service) getStatement(ctx context.Context, call *Call, req *edgereelv1.GetStatementRequest) (proto.Message, error) {
 	res, err := s.readStatement(ctx, call, req)
-	if storage.IsPruned(err) { // the boundary has moved during the call
+	if journal.IsPruned(err) { // the boundary has moved during the call
 		return s.readStatement(ctx, call, req)
 	}
 	return res, err

@@ -7,7 +7,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/node/leader"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/testkit/oneshard"
 	"github.com/edgereel/edgereel/testkit/tier"
 	"github.com/edgereel/edgereel/wallet"
@@ -23,7 +23,7 @@ type touched struct {
 	seqs []uint64
 }
 
-func (j *touched) Get(seq uint64) (storage.Record, error) {
+func (j *touched) Get(seq uint64) (journal.Record, error) {
 	j.seqs = append(j.seqs, seq)
 	return j.Journal.Get(seq)
 }

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"sync"
 
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -17,12 +17,12 @@ type trail struct {
 	id      wallet.ID
 	records map[uint64]*wallet.Record
 	// boundary is where the links end, because earlier records have been pruned.
-	boundary storage.Boundary
+	boundary journal.Boundary
 }
 
 func (s *Service) trailOf(ctx context.Context, id wallet.ID) *trail {
 	t := &trail{s: s, ctx: ctx, id: id, records: map[uint64]*wallet.Record{}}
-	if j, ok := s.cfg.Journal.(interface{ Boundary() storage.Boundary }); ok {
+	if j, ok := s.cfg.Journal.(interface{ Boundary() journal.Boundary }); ok {
 		t.boundary = j.Boundary()
 	}
 	return t

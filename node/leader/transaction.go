@@ -7,7 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -16,7 +16,7 @@ import (
 // as never seen.
 func (s *Service) lookUpTransaction(ctx context.Context, call *Call, req *edgereelv1.LookUpTransactionRequest) (proto.Message, error) {
 	res, err := s.describeTransaction(ctx, call, req)
-	if storage.IsPruned(err) {
+	if journal.IsPruned(err) {
 		return nil, refuse(codePruned, "the transaction id has been used, but its record was deleted after the retention term: do not pay again")
 	}
 	return res, err

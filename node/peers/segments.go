@@ -17,7 +17,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/node/mesh/meshcall"
 	"github.com/edgereel/edgereel/node/shards/replica"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/transport"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -33,7 +33,7 @@ const (
 
 // Segment fetches a sealed segment from the first voter that has a good copy. If a connection
 // fails, the next voter supplies only the chunks that are still missing.
-func (p *Client) Segment(ctx context.Context, shard uint32, voters []string, ref storage.SegmentRef) (io.ReadCloser, error) {
+func (p *Client) Segment(ctx context.Context, shard uint32, voters []string, ref journal.SegmentRef) (io.ReadCloser, error) {
 	var failed error
 	chunks := make([][]byte, (ref.Bytes+segmentChunkBytes-1)/segmentChunkBytes)
 	for _, v := range voters {
@@ -66,7 +66,7 @@ func interrupted(err error) bool {
 
 // fetchChunks downloads the chunks that are nil, and reports whether it got any. After a
 // failure it starts no further call, but lets the running ones finish.
-func (p *Client) fetchChunks(ctx context.Context, node string, shard uint32, ref storage.SegmentRef, chunks [][]byte) (bool, error) {
+func (p *Client) fetchChunks(ctx context.Context, node string, shard uint32, ref journal.SegmentRef, chunks [][]byte) (bool, error) {
 	var gained, failed atomic.Bool
 	var calls errgroup.Group
 	calls.SetLimit(chunksInFlight)
@@ -120,7 +120,7 @@ func ServeSegment(replicas *replica.Set, body []byte) ([]byte, error) {
 	return readChunk(r.Journal, ref, int64(req.GetOffset()))
 }
 
-func readChunk(j *storage.Journal, ref storage.SegmentRef, offset int64) ([]byte, error) {
+func readChunk(j *journal.Journal, ref journal.SegmentRef, offset int64) ([]byte, error) {
 	rc, err := j.OpenSegment(ref)
 	if err != nil {
 		return nil, err

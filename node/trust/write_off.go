@@ -11,7 +11,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/node/trust/access"
 	"github.com/edgereel/edgereel/node/trust/keystore"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 )
 
 // maxWriteOffs keeps write-offs from filling the trust record.
@@ -22,14 +22,14 @@ var errAlreadyWrittenOff = errors.New("the range is already written off")
 // RecordWriteOff adds a confirmed loss of journal segments to the trust record and the
 // audit log. digest is that of the last segment.
 func (s *Service) RecordWriteOff(ctx context.Context, req *edgereelv1.WriteOffRequest, digest [32]byte) error {
-	lost := storage.Range{First: req.GetSequences().GetFromSeq(), Last: req.GetSequences().GetToSeq()}
+	lost := journal.Range{First: req.GetSequences().GetFromSeq(), Last: req.GetSequences().GetToSeq()}
 	e := eventOf(ctx, req)
 	e.Action, e.About = "history written off", fmt.Sprintf("sequences %s of shard %d", lost, req.GetShard())
 	err := s.changeAsked(ctx, e, func(_ *keystore.View, next *keystore.Record) error {
 		switch {
 		case !s.Registry.State().AtLedger6():
 			return api.Refuse("not_activated", "the cluster still follows the rules of an earlier release")
-		case slices.Contains(next.WriteOffsOf(req.GetShard()), storage.WriteOff{Range: lost, Digest: digest}):
+		case slices.Contains(next.WriteOffsOf(req.GetShard()), journal.WriteOff{Range: lost, Digest: digest}):
 			return errAlreadyWrittenOff
 		case len(next.WriteOffs) >= maxWriteOffs:
 			return api.Refuse("invalid", "the cluster has reached its limit of %d write-offs", maxWriteOffs)
@@ -52,10 +52,10 @@ func (s *Service) recordPlaceholder(ctx context.Context, peer string, p keystore
 	if peer != s.Store.Config().Node && !s.Trusts(peer) {
 		return access.Forbidden(peer, "a placeholder")
 	}
-	lost := storage.Range{First: p.FromSeq, Last: p.ToSeq}
+	lost := journal.Range{First: p.FromSeq, Last: p.ToSeq}
 	e := keystore.Event{By: "node " + peer, Action: "history left out of checkpoints", About: fmt.Sprintf("sequences %s of shard %d", lost, p.Shard)}
 	err := s.change(ctx, e, func(_ *keystore.View, next *keystore.Record) error {
-		kept := storage.Ranges{}.With(lost)
+		kept := journal.Ranges{}.With(lost)
 		for _, w := range next.WriteOffsOf(p.Shard) {
 			kept = kept.Without(w.Range)
 		}

@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	"github.com/edgereel/edgereel/audit/tree"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -23,8 +23,8 @@ const SegmentRecords = 4
 // Journal is a hash chain of leaves in memory. It is safe for concurrent use.
 type Journal struct {
 	mu      sync.Mutex
-	records []storage.Record
-	lost    storage.Range
+	records []journal.Record
+	lost    journal.Range
 	reads   int
 }
 
@@ -34,7 +34,7 @@ func (j *Journal) Add(n int, epoch uint32, label string) *Journal {
 	defer j.mu.Unlock()
 	for range n {
 		seq, prev := j.last()
-		j.records = append(j.records, storage.Record{Epoch: epoch, Seq: seq + 1, Prev: prev, Leaf: sha256.Sum256(fmt.Append(nil, label, seq))})
+		j.records = append(j.records, journal.Record{Epoch: epoch, Seq: seq + 1, Prev: prev, Leaf: sha256.Sum256(fmt.Append(nil, label, seq))})
 	}
 	return j
 }
@@ -50,7 +50,7 @@ func (j *Journal) Prefix(n int) *Journal {
 func (j *Journal) Lose(first, last uint64) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	j.lost = storage.Range{First: first, Last: last}
+	j.lost = journal.Range{First: first, Last: last}
 }
 
 // Reads returns the number of records that were read since the previous call.
@@ -62,21 +62,21 @@ func (j *Journal) Reads() (n int) {
 }
 
 // Get implements tree.Journal.
-func (j *Journal) Get(seq uint64) (storage.Record, error) {
+func (j *Journal) Get(seq uint64) (journal.Record, error) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	switch {
 	case seq == 0 || seq > uint64(len(j.records)):
-		return storage.Record{}, storage.ErrNotFound
+		return journal.Record{}, journal.ErrNotFound
 	case j.lost.First <= seq && seq <= j.lost.Last:
-		return storage.Record{}, &storage.MissingError{Shard: 1, Range: j.lost, WrittenOff: true}
+		return journal.Record{}, &journal.MissingError{Shard: 1, Range: j.lost, WrittenOff: true}
 	}
 	j.reads++
 	return j.records[seq-1], nil
 }
 
 // Scan implements tree.Journal.
-func (j *Journal) Scan(from, to uint64, fn func(storage.Record) error) error {
+func (j *Journal) Scan(from, to uint64, fn func(journal.Record) error) error {
 	for seq := from; seq <= to; seq++ {
 		rec, err := j.Get(seq)
 		if err == nil {

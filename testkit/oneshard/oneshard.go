@@ -22,7 +22,7 @@ import (
 	"github.com/edgereel/edgereel/games"
 	"github.com/edgereel/edgereel/node/rounds"
 	"github.com/edgereel/edgereel/node/seeds"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -47,7 +47,7 @@ type Shard struct {
 
 	mu      sync.Mutex
 	ledger  *wallet.Shard
-	records []storage.Record
+	records []journal.Record
 	last    [32]byte
 	// entries is the number of applied entries.
 	entries int
@@ -160,8 +160,8 @@ func (s *Shard) Apply(op wallet.Op) (wallet.Result, error) {
 	return res, nil
 }
 
-func asStored(r wallet.Record) storage.Record {
-	return storage.Record{Epoch: r.Epoch, Seq: r.Seq, Prev: r.Prev, Leaf: r.Leaf, Salt: r.Salt, Input: r.Input, Result: r.Result}
+func asStored(r wallet.Record) journal.Record {
+	return journal.Record{Epoch: r.Epoch, Seq: r.Seq, Prev: r.Prev, Leaf: r.Leaf, Salt: r.Salt, Input: r.Input, Result: r.Result}
 }
 
 // Submit prepares a task and applies the resulting operation.
@@ -221,20 +221,20 @@ func (s *Shard) Tamper(seq uint64, change func(wallet.Op)) error {
 }
 
 // Get returns the record with the given sequence number.
-func (s *Shard) Get(seq uint64) (storage.Record, error) {
+func (s *Shard) Get(seq uint64) (journal.Record, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.broken != nil {
-		return storage.Record{}, s.broken
+		return journal.Record{}, s.broken
 	}
 	if seq == 0 || seq > uint64(len(s.records)) {
-		return storage.Record{}, storage.ErrNotFound
+		return journal.Record{}, journal.ErrNotFound
 	}
 	return s.records[seq-1], nil
 }
 
 // Scan calls fn for the records of a range in order.
-func (s *Shard) Scan(from, to uint64, fn func(storage.Record) error) error {
+func (s *Shard) Scan(from, to uint64, fn func(journal.Record) error) error {
 	for seq := from; seq <= to; seq++ {
 		rec, err := s.Get(seq)
 		if err != nil {

@@ -15,6 +15,7 @@ import (
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/node/shards/replica"
 	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/storage/memfs"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -31,7 +32,7 @@ type incarnation struct {
 	replicas map[uint32]*replica.Replica
 	store    *storage.Store
 	unwatch  func()
-	journals map[uint32]*storage.Journal
+	journals map[uint32]*journal.Journal
 
 	mu     sync.Mutex // guards the fields below
 	groups map[uint32]*consensus.Group
@@ -42,7 +43,7 @@ type incarnation struct {
 func (c *Cluster) start(m *member) error {
 	l := &incarnation{
 		c: c, member: m, since: time.Now(), dead: make(chan struct{}),
-		replicas: map[uint32]*replica.Replica{}, journals: map[uint32]*storage.Journal{}, groups: map[uint32]*consensus.Group{},
+		replicas: map[uint32]*replica.Replica{}, journals: map[uint32]*journal.Journal{}, groups: map[uint32]*consensus.Group{},
 	}
 	m.starts++
 	m.disk.replaced()
@@ -156,7 +157,7 @@ func (l *incarnation) newManager() error {
 func (l *incarnation) openShard(shard uint32) error {
 	r, err := l.manager.OpenShard(replica.ShardConfig{
 		Shard: shard, Voters: l.c.founders(), Join: l.member.joins,
-		Journal: storage.JournalConfig{SegmentRecords: l.c.cfg.SegmentRecords}, Group: l.groupConfig,
+		Journal: journal.Config{SegmentRecords: l.c.cfg.SegmentRecords}, Group: l.groupConfig,
 	})
 	if err != nil {
 		return err
@@ -367,7 +368,7 @@ func (p peers) Clocks(ctx context.Context, voters []string) ([]int64, error) {
 }
 
 // Segment fetches a journal segment from another node.
-func (p peers) Segment(ctx context.Context, shard uint32, voters []string, ref storage.SegmentRef) (io.ReadCloser, error) {
+func (p peers) Segment(ctx context.Context, shard uint32, voters []string, ref journal.SegmentRef) (io.ReadCloser, error) {
 	if !p.roundTrip(ctx, voters...) {
 		return nil, ctx.Err()
 	}

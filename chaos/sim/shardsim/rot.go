@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 )
 
 // repairLimit is how long a node may take to repair its corrupt journal segments.
@@ -62,7 +63,7 @@ func (c *Cluster) repairJournals(m *member) error {
 
 // awaitHistory waits while a journal is fetching old segments. It gives up if the journal
 // makes no progress for recoveryLimit, and the caller then finds the gap.
-func awaitHistory(journal *storage.Journal) {
+func awaitHistory(journal *journal.Journal) {
 	missing, progressed := journal.Unavailable().Count(), time.Now()
 	for missing > 0 && time.Since(progressed) < recoveryLimit && pause(pollInterval, nil) {
 		if left := journal.Unavailable().Count(); left < missing {

@@ -7,7 +7,7 @@ import (
 
 	"github.com/edgereel/edgereel/audit/check"
 	"github.com/edgereel/edgereel/consensus"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -108,7 +108,7 @@ type journalReader struct {
 	ledger *check.Ledger // set only for the first replica
 }
 
-func (j *journalReader) read(rec storage.Record) error {
+func (j *journalReader) read(rec journal.Record) error {
 	record := consensus.WalletRecord(rec)
 	fact, err := j.chain.Read(&record)
 	if err != nil {

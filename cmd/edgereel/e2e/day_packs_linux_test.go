@@ -7,7 +7,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 )
 
 // dayPackedShard is the shard that fills a pack.
@@ -35,7 +35,7 @@ func (d *day) packJournal() {
 
 func (d *day) fillPack() {
 	const step = 8 * daySegmentRecords
-	for seq := uint64(step); seq <= storage.PackSegments*daySegmentRecords; seq += step {
+	for seq := uint64(step); seq <= journal.PackSegments*daySegmentRecords; seq += step {
 		d.growJournal(dayPackedShard, seq+1)
 		d.fillDisks()
 	}
@@ -48,7 +48,7 @@ func (d *day) packedJournal(node string) string {
 // checkPacked returns nil if a directory has the first pack, and none of its segments.
 func (d *day) checkPacked(dir string) error {
 	packs, segments := d.glob(dir, fmt.Sprintf("%020d-*.pack", 1)), 0
-	for i := range storage.PackSegments {
+	for i := range journal.PackSegments {
 		segments += len(d.glob(dir, fmt.Sprintf("%020d*.seg", i*daySegmentRecords+1)))
 	}
 	if len(packs) != 1 || segments > 0 {
@@ -61,7 +61,7 @@ func (d *day) checkPacked(dir string) error {
 // by one. The corruption act has made us-1 keep its own.
 func (d *day) awaitArchivedPack() {
 	node := d.votersExcept("us-1")[0]
-	d.awaitArchived(dayPackedShard, (storage.PackSegments-1)*daySegmentRecords+1, []string{node})
+	d.awaitArchived(dayPackedShard, (journal.PackSegments-1)*daySegmentRecords+1, []string{node})
 	d.restartNode(node, syscall.SIGTERM)
 	d.awaitWithin(time.Minute+dayTimeout, "a pack in the archive", func() error { // the scrub begins after a minute
 		return d.checkPacked(filepath.Join(d.archiveDir(), shardDir(dayPackedShard), "*"))

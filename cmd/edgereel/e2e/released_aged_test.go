@@ -18,7 +18,7 @@ import (
 	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/backup"
 	"github.com/edgereel/edgereel/node/config"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/testkit/poll"
 	"github.com/edgereel/edgereel/testkit/released"
 	"github.com/edgereel/edgereel/testkit/tier"
@@ -30,7 +30,7 @@ const (
 	agedSegmentRecords = 16
 	agedBy             = 200 * 24 * time.Hour
 	agedExpiredIDs     = 2 * agedSegmentRecords
-	agedYoungIDs       = storage.PackSegments * agedSegmentRecords
+	agedYoungIDs       = journal.PackSegments * agedSegmentRecords
 	// agedKeyFileKeys gives shard 1 enough key files for a merged index and a second one.
 	agedKeyFileKeys = 48
 )

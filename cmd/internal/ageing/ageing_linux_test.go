@@ -7,7 +7,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/testkit/tier"
 )
 
@@ -67,7 +67,7 @@ func TestAgeing_TenTimesTheHistory(t *testing.T) {
 	s := tier.Size(size{segmentRecords: 8, packs: 1, wallets: 4, newPayments: 24}, size{segmentRecords: 32, packs: 4, wallets: 64, newPayments: 324})
 	young := observe(t, s)
 	moreKeyFiles := 9 * int64(s.packs)
-	moreSegments := moreKeyFiles * storage.PackSegments
+	moreSegments := moreKeyFiles * journal.PackSegments
 	s.packs *= 10
 	old := observe(t, s)
 	compare := func(what string, before, after, allowance int64, explanation ...any) {

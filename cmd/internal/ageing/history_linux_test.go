@@ -11,7 +11,7 @@ import (
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/node/shards/keyfiles"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -64,7 +64,7 @@ func age(c *cluster, s size) *aged {
 		a.wallets = append(a.wallets, res.GetWallet().GetWallet())
 	}
 	a.payAll("old", packs*int(c.segmentRecords))
-	endSeq := uint64(packs) * storage.PackSegments * uint64(c.segmentRecords)
+	endSeq := uint64(packs) * journal.PackSegments * uint64(c.segmentRecords)
 	a.playUntil(endSeq*3/4 - uint64(wallets)*sampledSessions*sessionSteps/2)
 	for range sampledSessions {
 		played := make([]sample, wallets)

@@ -12,7 +12,7 @@ import (
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/consensus/plain"
 	"github.com/edgereel/edgereel/node/backup"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -61,7 +61,7 @@ func judge(ctx context.Context, r Replica, end backup.End) verdict {
 type Shard struct {
 	*consensus.Group
 
-	Journal *storage.Journal
+	Journal *journal.Journal
 	// Go runs a read of the journal, which may outlast its comparison, in a goroutine that the node waits for.
 	Go func(func())
 }

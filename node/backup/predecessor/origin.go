@@ -9,7 +9,7 @@ import (
 	"github.com/edgereel/edgereel/node/backup"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/seeds"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/storage/objectstore"
 	"github.com/edgereel/edgereel/storage/objectstore/target"
 )
@@ -93,7 +93,7 @@ func (o *Origin) Needed(uploaded map[uint32]uint64) (clusters []string) {
 }
 
 // Shard returns a shard's part of the origin, or nil if it has none.
-func (o *Origin) Shard(id uint32) storage.SegmentOrigin {
+func (o *Origin) Shard(id uint32) journal.SegmentOrigin {
 	if s := (shardOrigin{o, id}); o != nil && s.LastSeq() > 0 {
 		return s
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/node/backup"
 	"github.com/edgereel/edgereel/node/shards/placement"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -52,7 +52,7 @@ func (r *run) walletOwners() ([]uint32, error) {
 
 // emptyShard stands in for an added shard of which a source has no snapshot. The shard must
 // exist, because players who registered later keep their wallet IDs.
-func (r *run) emptyShard(from *source, id uint32, journal *storage.Journal) (*consensus.Offline, error) {
+func (r *run) emptyShard(from *source, id uint32, journal *journal.Journal) (*consensus.Offline, error) {
 	if from.atMS == backup.Latest {
 		if err := r.tolerate(fmt.Errorf("%w: shard %d was added and has no snapshot yet; --allow-missing restores its wallets without their money", backup.ErrNoBackup, id)); err != nil {
 			return nil, err
@@ -80,7 +80,7 @@ func (r *run) checkUnused(s *shard) error {
 	if s.Undone == 0 {
 		return nil
 	}
-	err := s.newestJournal.Scan(s.ShardSeq+1, s.ShardSeq+s.Undone, func(record storage.Record) error {
+	err := s.newestJournal.Scan(s.ShardSeq+1, s.ShardSeq+s.Undone, func(record journal.Record) error {
 		switch result, err := wallet.DecodeResult(record.Result); {
 		case err != nil:
 			return err

@@ -12,7 +12,7 @@ import (
 	"sync/atomic"
 
 	"github.com/edgereel/edgereel/node/backup"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/storage/objectstore"
 )
 
@@ -94,7 +94,7 @@ func (j *Job) storedSegments(ctx context.Context, shard uint32, lastSeq uint64) 
 		return nil, err
 	}
 	stored = stored.Without(j.pruned(shard))
-	for _, lost := range (storage.Ranges{{First: 1, Last: lastSeq}}).Without(stored.With(head.WrittenOff...).With(j.pruned(shard))...) {
+	for _, lost := range (journal.Ranges{{First: 1, Last: lastSeq}}).Without(stored.With(head.WrittenOff...).With(j.pruned(shard))...) {
 		if err := j.tolerate(missingSegments(shard, lost.First, lost.Last)); err != nil {
 			return nil, err
 		}
@@ -107,22 +107,22 @@ func (j *Job) storedSegments(ctx context.Context, shard uint32, lastSeq uint64) 
 	return firsts, nil
 }
 
-func (j *Job) listSegments(ctx context.Context, shard uint32) (stored storage.Ranges, _ error) {
+func (j *Job) listSegments(ctx context.Context, shard uint32) (stored journal.Ranges, _ error) {
 	for _, b := range j.history {
 		for _, from := range b.Holding(shard, 1) {
 			found, err := j.listSeries(ctx, from, shard)
 			if err != nil {
 				return nil, err
 			}
-			stored = stored.With(found.Within(storage.Range{First: 1, Last: b.LastSeq[shard]})...)
+			stored = stored.With(found.Within(journal.Range{First: 1, Last: b.LastSeq[shard]})...)
 		}
 	}
 	return stored, nil
 }
 
 // listSeries returns the segments that have both a manifest and an object.
-func (j *Job) listSeries(ctx context.Context, from backup.Series, shard uint32) (storage.Ranges, error) {
-	var manifests, objects storage.Ranges
+func (j *Job) listSeries(ctx context.Context, from backup.Series, shard uint32) (journal.Ranges, error) {
+	var manifests, objects journal.Ranges
 	dir, _ := path.Split(from.NameOf(backup.Manifest{Kind: backup.KindSegment, Group: shard}))
 	for o, err := range from.Store.List(ctx, dir, "") {
 		if err != nil {
@@ -130,7 +130,7 @@ func (j *Job) listSeries(ctx context.Context, from backup.Series, shard uint32) 
 		}
 		stem, extension, _ := strings.Cut(path.Base(o.Name), ".")
 		first, _ := strconv.ParseUint(stem, 10, 64)
-		switch span := (storage.Range{First: first, Last: first + j.newest.segmentRecords() - 1}); {
+		switch span := (journal.Range{First: first, Last: first + j.newest.segmentRecords() - 1}); {
 		case first == 0: // not a file of the backup
 		case extension == "json":
 			manifests = manifests.With(span)

@@ -17,7 +17,7 @@ import (
 	"github.com/edgereel/edgereel/node/backup/predecessor"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/shards/placement"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/storage/objectstore"
 )
 
@@ -122,7 +122,7 @@ type Job struct {
 	// history has the cluster's own backup, followed by those that hold older segments for it.
 	history []predecessor.Backup
 	// boundaries has the end of each shard's pruned history.
-	boundaries map[uint32]storage.Boundary
+	boundaries map[uint32]journal.Boundary
 	// needsHistoryCommand is set if voters cannot decrypt some omitted segments.
 	needsHistoryCommand bool
 	// aheadMS says how far each shard's time was ahead of the clocks around the requested time.

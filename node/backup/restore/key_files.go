@@ -7,7 +7,7 @@ import (
 
 	"github.com/edgereel/edgereel/node/backup"
 	"github.com/edgereel/edgereel/node/shards/keyfiles"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -57,7 +57,7 @@ func (r *run) loadKeyFile(ctx context.Context, shard uint32, number int, f walle
 // rebuildKeyFile downloads the omitted segments that it needs.
 func (r *run) rebuildKeyFile(ctx context.Context, s *shard, f wallet.KeyFile, defect error) error {
 	var outage error
-	err := keyfiles.DirOf(r.workDir, s.Shard).Rebuild(ctx, s.state.Shard, f, func(from, _ uint64, visit func(storage.Record) error) (err error) {
+	err := keyfiles.DirOf(r.workDir, s.Shard).Rebuild(ctx, s.state.Shard, f, func(from, _ uint64, visit func(journal.Record) error) (err error) {
 		for records := r.newest.segmentRecords(); from <= s.ShardSeq && err == nil; {
 			last := from - (from-1)%records + records - 1
 			if outage = r.fetchOmitted(ctx, s, from); outage != nil {

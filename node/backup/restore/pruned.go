@@ -9,7 +9,7 @@ import (
 
 	"github.com/edgereel/edgereel/audit/tree"
 	"github.com/edgereel/edgereel/node/backup"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 )
 
 // ErrMissingRoots means that the backup lacks Merkle roots of pruned history. A cluster that is
@@ -19,13 +19,13 @@ const ErrMissingRoots backup.Defect = "missing_roots"
 // rootsDir is the directory of the roots files, in a voter's data directory and in workDir.
 const rootsDir = "roots"
 
-func missingRoots(shard uint32, lost storage.Range) error {
+func missingRoots(shard uint32, lost journal.Range) error {
 	return fmt.Errorf("%w: the backup lacks the Merkle roots of the pruned sequences %s of shard %d", ErrMissingRoots, lost, shard)
 }
 
 // findBoundaries reads how far each shard's segments have been deleted from the backup.
 func (j *Job) findBoundaries(ctx context.Context) error {
-	j.boundaries = map[uint32]storage.Boundary{}
+	j.boundaries = map[uint32]journal.Boundary{}
 	for _, shard := range j.newest.Keys.Shards {
 		b, err := j.newest.Boundary(ctx, shard)
 		if j.tolerate(err) != nil {
@@ -37,8 +37,8 @@ func (j *Job) findBoundaries(ctx context.Context) error {
 }
 
 // pruned returns the records of a shard that the backup no longer has to hold.
-func (j *Job) pruned(shard uint32) storage.Range {
-	return storage.Range{First: 1, Last: j.boundaries[shard].Seq}
+func (j *Job) pruned(shard uint32) journal.Range {
+	return journal.Range{First: 1, Last: j.boundaries[shard].Seq}
 }
 
 // loadRoots writes each shard's roots file, as far as the backup has it. The voters compute the
@@ -48,20 +48,20 @@ func (r *run) loadRoots(ctx context.Context) error {
 		return err
 	}
 	return r.eachShard(ctx, func(ctx context.Context, s *shard) error {
-		var found storage.Ranges
+		var found journal.Ranges
 		for _, from := range r.series {
 			for m, err := range from.Manifests(ctx, backup.KindRoots, s.Shard) {
 				if err == nil {
 					err = r.copyRoots(ctx, from, m)
 				}
 				if err == nil {
-					found = found.With(storage.Range{First: m.First, Last: m.Seq})
+					found = found.With(journal.Range{First: m.First, Last: m.Seq})
 				} else if backup.DefectOf(err) == "" { // another object may have the same roots
 					return err
 				}
 			}
 		}
-		for _, lost := range (storage.Ranges{}).With(r.pruned(s.Shard)).Without(found...) {
+		for _, lost := range (journal.Ranges{}).With(r.pruned(s.Shard)).Without(found...) {
 			if err := r.tolerate(missingRoots(s.Shard, lost)); err != nil {
 				return err
 			}
@@ -89,14 +89,14 @@ func rootsFile(dir string, shard uint32) string {
 
 // checkPruned checks the roots of a shard's pruned history, and returns that range. It must follow
 // the listing of the segments, because a running cluster may prune meanwhile.
-func (v *verifier) checkPruned(ctx context.Context, shard uint32) (storage.Range, error) {
+func (v *verifier) checkPruned(ctx context.Context, shard uint32) (journal.Range, error) {
 	b, err := v.series.Boundary(ctx, shard)
-	pruned := storage.Range{First: 1, Last: b.Seq}
+	pruned := journal.Range{First: 1, Last: b.Seq}
 	if v.note(err) != nil {
 		return pruned, err
 	}
-	absent := storage.Ranges{}.With(pruned)
-	err = v.checkAll(ctx, backup.KindRoots, shard, func(m backup.Manifest) { absent = absent.Without(storage.Range{First: m.First, Last: m.Seq}) })
+	absent := journal.Ranges{}.With(pruned)
+	err = v.checkAll(ctx, backup.KindRoots, shard, func(m backup.Manifest) { absent = absent.Without(journal.Range{First: m.First, Last: m.Seq}) })
 	if err == nil && len(absent) > 0 && !v.former { // only the current series gets new roots
 		_ = v.note(missingRoots(shard, absent[0]))
 	}

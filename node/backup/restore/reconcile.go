@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/edgereel/edgereel/internal/csvtext"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -91,8 +91,8 @@ func (r *run) scanUndone(ctx context.Context, s *shard, visit func(wallet.Op, *w
 }
 
 // decoded adapts visit to a scan of a journal.
-func decoded(ctx context.Context, visit func(wallet.Op, *wallet.Result) error) func(storage.Record) error {
-	return func(record storage.Record) error {
+func decoded(ctx context.Context, visit func(wallet.Op, *wallet.Result) error) func(journal.Record) error {
+	return func(record journal.Record) error {
 		op, opErr := wallet.DecodeOp(record.Input)
 		res, resErr := wallet.DecodeResult(record.Result)
 		if err := errors.Join(opErr, resErr, ctx.Err()); err != nil {

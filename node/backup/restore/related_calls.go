@@ -12,7 +12,7 @@ import (
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/node/backup"
 	"github.com/edgereel/edgereel/node/shards/keyfiles"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -48,7 +48,7 @@ func (r *run) loadRelated(ctx context.Context, from *source, id uint32) (_ *cons
 
 // readRelatedCalls reads a related shard's journal backwards, until it reaches operations that this
 // restore or an earlier one has from another backup.
-func (r *run) readRelatedCalls(ctx context.Context, from *source, s *shard, journal *storage.Journal, lastSeq uint64) error {
+func (r *run) readRelatedCalls(ctx context.Context, from *source, s *shard, journal *journal.Journal, lastSeq uint64) error {
 	knownSeq, records := r.relatives.merged[from.Cluster][s.Shard], from.segmentRecords()
 	if from.Cluster == r.cfg.Cluster {
 		knownSeq = s.newest.Head().Seq
@@ -97,7 +97,7 @@ func (r *run) backedUpSeq(cluster string, s *shard) (seq uint64) {
 }
 
 // fetchSegment gives a journal the segment that starts at a sequence, unless it has those records.
-func fetchSegment(ctx context.Context, from *source, shard uint32, journal *storage.Journal, first uint64) error {
+func fetchSegment(ctx context.Context, from *source, shard uint32, journal *journal.Journal, first uint64) error {
 	if _, err := journal.Get(first); !isAbsent(err) {
 		return err
 	}

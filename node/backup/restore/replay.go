@@ -13,7 +13,7 @@ import (
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/consensus/plain"
 	"github.com/edgereel/edgereel/node/backup"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -24,7 +24,7 @@ var errReachedTime = errors.New("reached the requested time")
 
 // loadShard replays a shard of a source. If journal is not nil, it receives the records
 // from fromSeq on, or only the unsealed ones if fromSeq is 0.
-func (r *run) loadShard(ctx context.Context, from *source, id uint32, journal *storage.Journal, fromSeq uint64) (state *consensus.Offline, err error) {
+func (r *run) loadShard(ctx context.Context, from *source, id uint32, journal *journal.Journal, fromSeq uint64) (state *consensus.Offline, err error) {
 	if _, found := from.chains[id]; !found {
 		return r.emptyShard(from, id, journal)
 	}

@@ -14,7 +14,7 @@ import (
 	"github.com/edgereel/edgereel/node/shards/placement"
 	"github.com/edgereel/edgereel/node/shards/shardsettings"
 	"github.com/edgereel/edgereel/node/trust/provision"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/storage/memfs"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -124,8 +124,8 @@ func (r *run) groupDir(kind string, group uint32) string {
 	return filepath.Join(r.workDir, fmt.Sprintf("%s-%d", kind, group))
 }
 
-func (r *run) openJournal(kind string, shard uint32) (*storage.Journal, error) {
-	cfg := storage.JournalConfig{
+func (r *run) openJournal(kind string, shard uint32) (*journal.Journal, error) {
+	cfg := journal.Config{
 		Dir: r.groupDir(kind, shard), Shard: shard, SegmentRecords: r.newest.Keys.SegmentRecords, VerifySegments: 1, Logger: slog.New(slog.DiscardHandler),
 	}
 	if !r.needsJournals() {
@@ -134,7 +134,7 @@ func (r *run) openJournal(kind string, shard uint32) (*storage.Journal, error) {
 	if r.workDir == "" {
 		cfg.FS = memfs.New()
 	}
-	return storage.OpenJournal(cfg)
+	return journal.Open(cfg)
 }
 
 // loadShards loads the wanted and the newest state of every shard.

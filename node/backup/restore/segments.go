@@ -9,14 +9,14 @@ import (
 
 	"github.com/edgereel/edgereel/node/backup"
 	"github.com/edgereel/edgereel/node/backup/predecessor"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/storage/objectstore"
 )
 
 const defaultSegmentRecords = 4096
 
 type segment struct {
-	ref     storage.SegmentRef
+	ref     journal.SegmentRef
 	content []byte
 	// forVoters is true if a restored voter could have decrypted it.
 	forVoters bool
@@ -24,8 +24,8 @@ type segment struct {
 
 // installSegments downloads the segments that hold fromSeq to sealedSeq. The newest goes
 // first, so that the journal can check each against the hash chain of its successor.
-func (r *run) installSegments(ctx context.Context, shard uint32, journal *storage.Journal, fromSeq, sealedSeq uint64) error {
-	if err := journal.Prune(r.boundaries[shard]); err != nil {
+func (r *run) installSegments(ctx context.Context, shard uint32, j *journal.Journal, fromSeq, sealedSeq uint64) error {
+	if err := j.Prune(r.boundaries[shard]); err != nil {
 		return fmt.Errorf("%w: %w", backup.ErrChainMismatch, err)
 	}
 	if fromSeq = max(fromSeq, r.pruned(shard).Last+1); fromSeq > sealedSeq {
@@ -43,15 +43,15 @@ func (r *run) installSegments(ctx context.Context, shard uint32, journal *storag
 	}
 	lastSeq := sealedSeq
 	for s, err := range backup.Prefetch(ctx, int(count), readAhead, fetch) {
-		if err != nil && ctx.Err() == nil && r.omitUnreadable(shard, journal, lastSeq, err) {
+		if err != nil && ctx.Err() == nil && r.omitUnreadable(shard, j, lastSeq, err) {
 			fromSeq = lastSeq + 1
 			break
 		}
 		lastSeq -= records
 		if err == nil {
-			err = journal.InstallSegment(s.ref, bytes.NewReader(s.content))
+			err = j.InstallSegment(s.ref, bytes.NewReader(s.content))
 		}
-		if _, diverged := errors.AsType[*storage.DivergenceError](err); diverged {
+		if _, diverged := errors.AsType[*journal.DivergenceError](err); diverged {
 			err = fmt.Errorf("%w: %w", backup.ErrChainMismatch, err)
 		}
 		if !errors.Is(err, backup.ErrMissingManifest) && r.tolerate(err) != nil {
@@ -59,7 +59,7 @@ func (r *run) installSegments(ctx context.Context, shard uint32, journal *storag
 		}
 		r.step()
 	}
-	for _, lost := range journal.Unavailable().Within(storage.Range{First: fromSeq, Last: sealedSeq}).Without(head.WrittenOff...) {
+	for _, lost := range j.Unavailable().Within(journal.Range{First: fromSeq, Last: sealedSeq}).Without(head.WrittenOff...) {
 		if err := r.tolerate(missingSegments(shard, lost.First, lost.Last)); err != nil {
 			return err
 		}
@@ -69,7 +69,7 @@ func (r *run) installSegments(ctx context.Context, shard uint32, journal *storag
 
 // omitUnreadable leaves a shard's segments up to lastSeq in the backup if the last one is cold, or in
 // a predecessor's target that is unreachable. The records that a restore undoes are always needed.
-func (r *run) omitUnreadable(id uint32, journal *storage.Journal, lastSeq uint64, cause error) bool {
+func (r *run) omitUnreadable(id uint32, journal *journal.Journal, lastSeq uint64, cause error) bool {
 	s := r.shardByID(id)
 	mayReturn := errors.Is(cause, objectstore.ErrCold) || backup.DefectOf(cause) == "" && lastSeq <= r.inheritedSeq(id)
 	if !mayReturn || r.cfg.Segments == 0 || journal != s.journal {

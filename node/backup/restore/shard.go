@@ -7,7 +7,7 @@ import (
 
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/node/backup"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -19,11 +19,11 @@ type shard struct {
 	ShardResult
 
 	state   *consensus.Offline
-	journal *storage.Journal
+	journal *journal.Journal
 	// newest and newestJournal are the end of the backup. They are the same as state and
 	// journal unless the restore stops at a time.
 	newest        *wallet.Shard
-	newestJournal *storage.Journal
+	newestJournal *journal.Journal
 
 	checkedPlayers int
 	// relatedCalls holds the payments and decisions of this shard in related clusters.
@@ -69,7 +69,7 @@ func (s *shard) checkStop() error {
 
 // isAbsent reports whether a record could not be read because its segment is missing.
 func isAbsent(err error) bool {
-	_, missing := errors.AsType[*storage.MissingError](err)
+	_, missing := errors.AsType[*journal.MissingError](err)
 	return missing
 }
 
@@ -93,7 +93,7 @@ func (r *run) apply(s *shard, ops ...wallet.Op) error {
 }
 
 // readOp returns the operation of a journal record, or nil if its segment is missing.
-func readOp(journal *storage.Journal, seq uint64) (wallet.Op, error) {
+func readOp(journal *journal.Journal, seq uint64) (wallet.Op, error) {
 	record, err := journal.Get(seq)
 	if isAbsent(err) {
 		return nil, nil

@@ -13,7 +13,7 @@ import (
 	"strings"
 
 	"github.com/edgereel/edgereel/node/backup"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/storage/objectstore"
 )
 
@@ -190,9 +190,9 @@ func (v *verifier) checkGroup(ctx context.Context, group uint32) error {
 	if v.note(err) != nil {
 		return err
 	}
-	absent := storage.Ranges{}.With(storage.Range{First: 1, Last: latest.Snapshot.SealedSeq}).Without(head.WrittenOff...)
+	absent := journal.Ranges{}.With(journal.Range{First: 1, Last: latest.Snapshot.SealedSeq}).Without(head.WrittenOff...)
 	err = v.checkAll(ctx, backup.KindSegment, group, func(m backup.Manifest) {
-		absent = absent.Without(storage.Range{First: m.First, Last: m.Seq})
+		absent = absent.Without(journal.Range{First: m.First, Last: m.Seq})
 		if v.job != nil && !v.former && m.Name != "" && !v.job.votersDecrypt(m) { // a cold manifest has no name
 			v.WithoutHistoryKey++
 		}

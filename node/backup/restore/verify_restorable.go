@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/edgereel/edgereel/node/backup"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/storage/objectstore"
 )
 
@@ -38,10 +38,10 @@ func (v *verifier) checkRestorable(ctx context.Context, cfg Config) error {
 }
 
 // checkAbsent reports the segments that the series lacks, unless a predecessor's backup has them.
-func (v *verifier) checkAbsent(ctx context.Context, shard uint32, absent storage.Ranges) error {
+func (v *verifier) checkAbsent(ctx context.Context, shard uint32, absent journal.Ranges) error {
 	var firsts []uint64
 	if v.job != nil {
-		inherited := absent.Within(storage.Range{First: 1, Last: v.job.inheritedSeq(shard)})
+		inherited := absent.Within(journal.Range{First: 1, Last: v.job.inheritedSeq(shard)})
 		absent = absent.Without(inherited...)
 		for _, r := range inherited {
 			for first := r.First; first <= r.Last; first += v.job.newest.segmentRecords() {
@@ -57,7 +57,7 @@ func (v *verifier) checkAbsent(ctx context.Context, shard uint32, absent storage
 	for first, err := range backup.Prefetch(ctx, len(firsts), readAhead, read) {
 		switch v.step(); {
 		case errors.Is(err, backup.ErrMissingManifest):
-			absent = absent.With(storage.Range{First: first, Last: first + v.job.newest.segmentRecords() - 1})
+			absent = absent.With(journal.Range{First: first, Last: first + v.job.newest.segmentRecords() - 1})
 		case errors.Is(err, objectstore.ErrCold):
 			v.Cold++
 		case v.note(err) != nil:

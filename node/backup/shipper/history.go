@@ -11,8 +11,8 @@ import (
 
 	"github.com/edgereel/edgereel/node/backup"
 	"github.com/edgereel/edgereel/node/registry"
-	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/storage/blobs"
+	"github.com/edgereel/edgereel/storage/journal"
 )
 
 // missingRetry is the time between two attempts to read a segment that was unavailable.
@@ -23,7 +23,7 @@ type History struct {
 	// Seq is the sequence number up to which everything is in the target, except for
 	// pruned segments and the ranges in WrittenOff.
 	Seq        uint64
-	WrittenOff storage.Ranges
+	WrittenOff journal.Ranges
 	// wantSeq, if set, is the value that Seq must reach for the history to be complete.
 	wantSeq uint64
 
@@ -95,8 +95,8 @@ func (s Shard) uploadRecovered(ctx context.Context, w *backup.Writer, h *History
 	return nil
 }
 
-func (s Shard) segmentRange(first uint64) storage.Range {
-	return storage.Range{First: first, Last: first + s.segmentRecords() - 1}
+func (s Shard) segmentRange(first uint64) journal.Range {
+	return journal.Range{First: first, Last: first + s.segmentRecords() - 1}
 }
 
 // uploadSegment returns local failures as missing, and those of the target as err.
@@ -121,7 +121,7 @@ func (s Shard) uploadSegment(ctx context.Context, w *backup.Writer, first uint64
 
 // readSegment returns a segment that matches its digest. After a failure it has the
 // journal verify the segment, which starts a repair.
-func (s Shard) readSegment(ref storage.SegmentRef) ([]byte, error) {
+func (s Shard) readSegment(ref journal.SegmentRef) ([]byte, error) {
 	r, err := s.Journal.OpenSegment(ref)
 	if err != nil {
 		return nil, cmp.Or(s.Journal.VerifySegment(ref), err)

@@ -15,29 +15,29 @@ import (
 	"filippo.io/age"
 
 	"github.com/edgereel/edgereel/node/backup"
-	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/storage/blobs"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/storage/objectstore"
 )
 
 func TestUploadHistory_CorruptSegment(t *testing.T) {
 	dir := t.TempDir()
-	var writeOffs []storage.WriteOff
-	journal, err := storage.OpenJournal(storage.JournalConfig{Dir: dir, Shard: 1, SegmentRecords: 4, WriteOffs: func() []storage.WriteOff { return writeOffs }})
+	var writeOffs []journal.WriteOff
+	j, err := journal.Open(journal.Config{Dir: dir, Shard: 1, SegmentRecords: 4, WriteOffs: func() []journal.WriteOff { return writeOffs }})
 	must(t, err)
-	defer journal.Close()
+	defer j.Close()
 	for seq := uint64(1); seq <= 14; seq++ {
-		_, prev := journal.Last()
-		must(t, journal.Append([]storage.Record{{Epoch: 1, Seq: seq, Prev: prev, Input: []byte("input")}}))
+		_, prev := j.Last()
+		must(t, j.Append([]journal.Record{{Epoch: 1, Seq: seq, Prev: prev, Input: []byte("input")}}))
 	}
-	must(t, journal.Sync())
+	must(t, j.Sync())
 	files, err := filepath.Glob(filepath.Join(dir, "*.seg"))
 	must(t, err)
 	intact, err := os.ReadFile(files[1])
 	must(t, err)
 	must(t, os.Remove(files[1]))
 	must(t, os.WriteFile(files[1], bytes.Replace(intact, []byte("input"), []byte("other"), 1), 0o600))
-	ref, _ := journal.SegmentAt(5)
+	ref, _ := j.SegmentAt(5)
 
 	key, err := age.GenerateX25519Identity()
 	must(t, err)
@@ -49,7 +49,7 @@ func TestUploadHistory_CorruptSegment(t *testing.T) {
 	upload := func(wantSeq uint64, wantWrittenOff int, wantStored ...uint64) {
 		t.Helper()
 		h.retryAfter = time.Time{}
-		err := Shard{ID: 1, Journal: journal}.UploadHistory(t.Context(), w, &h, func() bool { return true })
+		err := Shard{ID: 1, Journal: j}.UploadHistory(t.Context(), w, &h, func() bool { return true })
 		var stored []uint64
 		for m, err := range w.Manifests(t.Context(), backup.KindSegment, 1) {
 			must(t, err)
@@ -60,9 +60,9 @@ func TestUploadHistory_CorruptSegment(t *testing.T) {
 		}
 	}
 	upload(4, 0, 1, 9)
-	writeOffs = []storage.WriteOff{{Range: storage.Range{First: 5, Last: 8}, Digest: ref.Digest}}
+	writeOffs = []journal.WriteOff{{Range: journal.Range{First: 5, Last: 8}, Digest: ref.Digest}}
 	upload(12, 1, 1, 9)
-	must(t, journal.InstallSegment(ref, bytes.NewReader(intact)))
+	must(t, j.InstallSegment(ref, bytes.NewReader(intact)))
 	upload(12, 0, 1, 5, 9)
 }
 

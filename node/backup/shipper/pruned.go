@@ -3,7 +3,7 @@ package shipper
 import (
 	"context"
 
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 )
 
 // followBoundary makes the backup give up the history that the cluster has pruned. The trust record
@@ -37,6 +37,6 @@ func (t *task) followBoundary(ctx context.Context) error {
 }
 
 // skipPruned keeps the upload and the repair of segments behind the boundary.
-func (h *History) skipPruned(b storage.Boundary) {
-	h.Seq, h.WrittenOff = max(h.Seq, b.Seq), h.WrittenOff.Without(storage.Range{First: 1, Last: b.Seq})
+func (h *History) skipPruned(b journal.Boundary) {
+	h.Seq, h.WrittenOff = max(h.Seq, b.Seq), h.WrittenOff.Without(journal.Range{First: 1, Last: b.Seq})
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/edgereel/edgereel/node/backup"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 )
 
 // This file finds and replaces the objects that have vanished from the target. A periodic
@@ -166,7 +166,7 @@ func (t *task) replaceEntries(ctx context.Context, snapshot *backup.Manifest) er
 // ReplaceHistory implements [Source]. A vanished segment extends the search to all of them.
 func (s Shard) ReplaceHistory(ctx context.Context, w *backup.Writer, h History, search *Search, more func() bool) (done bool, err error) {
 	for search.Seq = max(search.Seq, s.Journal.Boundary().Seq); search.Seq < h.Seq; {
-		page := storage.Range{First: search.Seq + 1, Last: min(h.Seq, search.Seq+segmentsPerCheck*s.segmentRecords())}
+		page := journal.Range{First: search.Seq + 1, Last: min(h.Seq, search.Seq+segmentsPerCheck*s.segmentRecords())}
 		absent, err := s.absentSegments(ctx, w, page)
 		if err != nil {
 			return false, err
@@ -199,8 +199,8 @@ func (s Shard) ReplaceHistory(ctx context.Context, w *backup.Writer, h History, 
 	return done, err
 }
 
-func (s Shard) absentSegments(ctx context.Context, w *backup.Writer, page storage.Range) (storage.Ranges, error) {
-	absent := storage.Ranges{page}
+func (s Shard) absentSegments(ctx context.Context, w *backup.Writer, page journal.Range) (journal.Ranges, error) {
+	absent := journal.Ranges{page}
 	for l, err := range w.Inventory(ctx, backup.KindSegment, s.ID, page.First) {
 		if err != nil || l.Numbers()[0] > page.Last {
 			return absent, err

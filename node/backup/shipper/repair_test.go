@@ -15,7 +15,7 @@ import (
 
 	"github.com/edgereel/edgereel/internal/wait"
 	"github.com/edgereel/edgereel/node/backup"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/storage/objectstore"
 	"github.com/edgereel/edgereel/testkit/tier"
 )
@@ -85,14 +85,14 @@ func (cold) Get(context.Context, string) (io.ReadCloser, error) { return nil, ob
 
 func TestReplaceHistory(t *testing.T) {
 	const segments = 2*segmentsPerCheck + 10
-	journal, err := storage.OpenJournal(storage.JournalConfig{Dir: t.TempDir(), Shard: 1, SegmentRecords: 2})
+	j, err := journal.Open(journal.Config{Dir: t.TempDir(), Shard: 1, SegmentRecords: 2})
 	must(t, err)
-	defer journal.Close()
+	defer j.Close()
 	for seq := uint64(1); seq <= 2*segments+1; seq++ {
-		_, prev := journal.Last()
-		must(t, journal.Append([]storage.Record{{Epoch: 1, Seq: seq, Prev: prev}}))
+		_, prev := j.Last()
+		must(t, j.Append([]journal.Record{{Epoch: 1, Seq: seq, Prev: prev}}))
 	}
-	must(t, journal.Sync())
+	must(t, j.Sync())
 	key, err := age.GenerateX25519Identity()
 	must(t, err)
 	c := &cluster{t: t, dir: objectstore.Dir{Root: t.TempDir()}}
@@ -100,7 +100,7 @@ func TestReplaceHistory(t *testing.T) {
 	w, err := backup.NewWriter(backup.WriterConfig{Store: store, Cluster: "test", Recipients: []string{key.Recipient().String()}, SigningKey: ed25519.NewKeyFromSeed(make([]byte, 32))})
 	must(t, err)
 	var h History
-	shard, always, search := Shard{ID: 1, Journal: journal}, func() bool { return true }, Search{Found: func() {}}
+	shard, always, search := Shard{ID: 1, Journal: j}, func() bool { return true }, Search{Found: func() {}}
 	must(t, shard.UploadHistory(t.Context(), w, &h, always))
 	check := func() {
 		for done := false; !done; {
@@ -127,7 +127,7 @@ func TestReplaceHistory(t *testing.T) {
 	}
 	check()
 	for first := range lost {
-		_, err := w.Stored(t.Context(), w.NameOf(backup.SegmentManifest(1, storage.SegmentRef{First: first})))
+		_, err := w.Stored(t.Context(), w.NameOf(backup.SegmentManifest(1, journal.SegmentRef{First: first})))
 		must(t, err)
 	}
 }

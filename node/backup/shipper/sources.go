@@ -11,8 +11,8 @@ import (
 	"github.com/edgereel/edgereel/node/backup"
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/node/shards/keyfiles"
-	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/storage/blobs"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -21,7 +21,7 @@ type Shard struct {
 	*consensus.Group
 
 	ID       uint32
-	Journal  *storage.Journal
+	Journal  *journal.Journal
 	KeyFiles keyfiles.Dir
 	// Roots is needed once the journal has been pruned.
 	Roots backup.Roots

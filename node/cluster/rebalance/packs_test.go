@@ -9,7 +9,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/testkit/tier"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -21,7 +21,7 @@ func (c *cluster) awaitPack(name string) (file string) {
 		dir := filepath.Join(c.configs[name].Data, "journal", "??000001") // the first byte numbers the node's replicas
 		packs, _ := filepath.Glob(filepath.Join(dir, "*.pack"))
 		segments, _ := filepath.Glob(filepath.Join(dir, "*.seg"))
-		if len(packs) != 1 || len(segments) > 0 && filepath.Base(segments[0]) < fmt.Sprintf("%020d", 16*storage.PackSegments) {
+		if len(packs) != 1 || len(segments) > 0 && filepath.Base(segments[0]) < fmt.Sprintf("%020d", 16*journal.PackSegments) {
 			return fmt.Errorf("it has the packs %q and %d segments", packs, len(segments))
 		}
 		file = packs[0]
@@ -35,7 +35,7 @@ func TestPackedHistory(t *testing.T) {
 	tier.CI(t)
 	run(t, 1, func(c *cluster) {
 		check := c.pay("eu")
-		for range storage.PackSegments {
+		for range journal.PackSegments {
 			var fillers sync.WaitGroup
 			for range 16 {
 				fillers.Go(func() {

@@ -6,7 +6,7 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	meshrelay "github.com/edgereel/edgereel/node/mesh/relay"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/wallet"
 	"github.com/edgereel/edgereel/wallet/jackpot"
 )
@@ -34,7 +34,7 @@ func (r *Relay) GetRound(ctx context.Context, req *edgereelv1.GetRoundRequest) (
 	return res, nil
 }
 
-func addOutput(journal *storage.Journal, res *edgereelv1.GetRoundResponse, step *edgereelv1.ReportedStep) error {
+func addOutput(journal *journal.Journal, res *edgereelv1.GetRoundResponse, step *edgereelv1.ReportedStep) error {
 	record, err := journal.Get(step.GetSeq())
 	if err != nil {
 		return err

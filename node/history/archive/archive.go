@@ -17,6 +17,7 @@ import (
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/seeds"
 	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/storage/objectstore"
 	"github.com/edgereel/edgereel/storage/objectstore/target"
 )
@@ -80,14 +81,14 @@ func (a *Archive) Close() error {
 
 // Shard returns a shard's part of the archive, or nil if a is nil. Its location omits
 // the cluster ID, because a recovered cluster must still read the old segments.
-func (a *Archive) Shard(id uint32) storage.SegmentArchive {
+func (a *Archive) Shard(id uint32) journal.SegmentArchive {
 	if a == nil {
 		return nil
 	}
 	return &shardArchive{Archive: a, shard: id, prefix: fmt.Sprintf("%08x/", id), cache: newCache(a.now)}
 }
 
-var _ storage.PackArchive = (*shardArchive)(nil)
+var _ journal.PackArchive = (*shardArchive)(nil)
 
 type shardArchive struct {
 	*Archive
@@ -99,7 +100,7 @@ type shardArchive struct {
 
 func (s *shardArchive) String() string { return s.store.String() + "/" + path.Clean(s.prefix) }
 
-func (s *shardArchive) Put(ctx context.Context, ref storage.SegmentRef, data []byte) error {
+func (s *shardArchive) Put(ctx context.Context, ref journal.SegmentRef, data []byte) error {
 	object, err := s.codec.encode(data)
 	if err != nil {
 		return err
@@ -125,7 +126,7 @@ func asNotExist(err error) error {
 	return err
 }
 
-func (s *shardArchive) Open(ctx context.Context, ref storage.SegmentRef) (storage.ArchivedSegment, error) {
+func (s *shardArchive) Open(ctx context.Context, ref journal.SegmentRef) (journal.ArchivedSegment, error) {
 	ctx, cancel := s.whileReading(ctx)
 	defer cancel()
 	data, err := s.cache.get(ctx, ref, s.download)
@@ -137,7 +138,7 @@ func (s *shardArchive) Open(ctx context.Context, ref storage.SegmentRef) (storag
 
 // download reads the whole object before decoding it, so that a network error is never
 // reported as corruption.
-func (s *shardArchive) download(ctx context.Context, ref storage.SegmentRef) ([]byte, error) {
+func (s *shardArchive) download(ctx context.Context, ref journal.SegmentRef) ([]byte, error) {
 	name := s.prefix + ref.ArchiveName()
 	object, err := readObject(ctx, s.store, name+objectSuffix)
 	if errors.Is(err, objectstore.ErrNotFound) && s.folder != nil {

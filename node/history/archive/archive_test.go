@@ -17,6 +17,7 @@ import (
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/seeds"
 	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/storage/objectstore"
 )
 
@@ -49,7 +50,7 @@ func TestArchive_DistinguishesFailures(t *testing.T) {
 	}
 
 	data := bytes.Repeat([]byte("a wallet's record "), 1000)
-	ref := storage.SegmentRef{First: 1, Last: 16, Digest: sha256.Sum256(data)}
+	ref := journal.SegmentRef{First: 1, Last: 16, Digest: sha256.Sum256(data)}
 	read := func() error {
 		s, err := shard.Open(t.Context(), ref)
 		if err != nil {
@@ -94,7 +95,7 @@ func TestArchive_DistinguishesFailures(t *testing.T) {
 func TestArchive_BareMountPointIsNoLoss(t *testing.T) {
 	folder := t.TempDir()
 	shard := open(t, config.Archive{Folder: folder, Target: config.Target{URL: t.TempDir()}}, time.Now).Shard(2)
-	older, newer := storage.SegmentRef{First: 1, Last: 16}, storage.SegmentRef{First: 17, Last: 32}
+	older, newer := journal.SegmentRef{First: 1, Last: 16}, journal.SegmentRef{First: 17, Last: 32}
 	must(t, shard.Put(t.Context(), newer, []byte("records")))
 	must(t, shard.Available(t.Context(), true)) // archiving continues
 	if _, err := shard.Open(t.Context(), older); err == nil || errors.Is(err, fs.ErrNotExist) {
@@ -126,7 +127,7 @@ func TestArchive_CloseEndsDownloads(t *testing.T) {
 		defer cancel()
 		for range 2 { // the second waits for the cache's slot
 			go func() {
-				_, err := shard.Open(ctx, storage.SegmentRef{First: 1, Last: 16})
+				_, err := shard.Open(ctx, journal.SegmentRef{First: 1, Last: 16})
 				results <- err
 			}()
 		}

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 )
 
 const (
@@ -37,7 +37,7 @@ func newCache(now func() time.Time) *cache {
 	return c
 }
 
-func (c *cache) get(ctx context.Context, ref storage.SegmentRef, download func(context.Context, storage.SegmentRef) ([]byte, error)) (data []byte, err error) {
+func (c *cache) get(ctx context.Context, ref journal.SegmentRef, download func(context.Context, journal.SegmentRef) ([]byte, error)) (data []byte, err error) {
 	err = c.withSlot(ctx, ref, func(entry *cached) error {
 		if entry.digest != ref.Digest || !c.now().Before(entry.expires) {
 			fresh, err := download(ctx, ref)
@@ -52,14 +52,14 @@ func (c *cache) get(ctx context.Context, ref storage.SegmentRef, download func(c
 	return data, err
 }
 
-func (c *cache) evict(ctx context.Context, ref storage.SegmentRef) error {
+func (c *cache) evict(ctx context.Context, ref journal.SegmentRef) error {
 	return c.withSlot(ctx, ref, func(entry *cached) error {
 		*entry = cached{}
 		return nil
 	})
 }
 
-func (c *cache) withSlot(ctx context.Context, ref storage.SegmentRef, use func(*cached) error) error {
+func (c *cache) withSlot(ctx context.Context, ref journal.SegmentRef, use func(*cached) error) error {
 	slot := c.slots[ref.Last/(ref.Last-ref.First+1)%cacheSlots]
 	select {
 	case <-ctx.Done():

@@ -15,6 +15,7 @@ import (
 	"path/filepath"
 
 	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/storage/objectstore"
 )
 
@@ -66,7 +67,7 @@ func (e *encrypter) Read(b []byte) (int, error) {
 	return e.pending.Read(b)
 }
 
-func (s *shardArchive) ReadPack(ctx context.Context, name string, parts storage.PackSpan) ([]byte, error) {
+func (s *shardArchive) ReadPack(ctx context.Context, name string, parts journal.PackSpan) ([]byte, error) {
 	ctx, cancel := s.whileReading(ctx)
 	defer cancel()
 	b, err := s.readEncrypted(ctx, name, parts)
@@ -78,7 +79,7 @@ func (s *shardArchive) ReadPack(ctx context.Context, name string, parts storage.
 	return b, asNotExist(err)
 }
 
-func (s *shardArchive) readEncrypted(ctx context.Context, name string, parts storage.PackSpan) ([]byte, error) {
+func (s *shardArchive) readEncrypted(ctx context.Context, name string, parts journal.PackSpan) ([]byte, error) {
 	aead, err := s.packCipher(name)
 	if err != nil {
 		return nil, err
@@ -116,7 +117,7 @@ func (s *shardArchive) ListRemovable(ctx context.Context, dir string) ([]string,
 	return s.list(ctx, dir, s.store)
 }
 
-func (s *shardArchive) Remove(ctx context.Context, ref storage.SegmentRef) error {
+func (s *shardArchive) Remove(ctx context.Context, ref journal.SegmentRef) error {
 	if err := s.store.Delete(ctx, s.prefix+ref.ArchiveName()+objectSuffix); err != nil {
 		return err
 	}

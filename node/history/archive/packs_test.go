@@ -15,6 +15,7 @@ import (
 
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/storage/memfs"
 	"github.com/edgereel/edgereel/storage/objectstore"
 )
@@ -23,9 +24,9 @@ func TestArchive_EncryptsPartsSeparately(t *testing.T) {
 	const name = "00000000/first.pack"
 	root := t.TempDir()
 	all := open(t, config.Archive{Target: config.Target{URL: root}}, time.Now)
-	shard, _ := all.Shard(2).(storage.PackArchive)
+	shard, _ := all.Shard(2).(journal.PackArchive)
 	must(t, shard.PutPack(t.Context(), name, bytes.NewReader([]byte("wallet-1wallet-2wallet-three")), []int{8, 8, 12}))
-	first, rest := storage.PackSpan{Sizes: []int{8}}, storage.PackSpan{Part: 1, Offset: 8, Sizes: []int{8, 12}}
+	first, rest := journal.PackSpan{Sizes: []int{8}}, journal.PackSpan{Part: 1, Offset: 8, Sizes: []int{8, 12}}
 	if b, err := shard.ReadPack(t.Context(), name, rest); err != nil || string(b) != "wallet-2wallet-three" {
 		t.Fatalf("read %q, %v", b, err)
 	}
@@ -78,9 +79,9 @@ func (c *countingStore) ReadRange(ctx context.Context, name string, offset, leng
 }
 
 // chain returns records that take about as much space in a pack as the steps of a game.
-func chain(n int) []storage.Record {
+func chain(n int) []journal.Record {
 	random := rand.NewChaCha8([32]byte{})
-	records := make([]storage.Record, n)
+	records := make([]journal.Record, n)
 	for i := range records {
 		r := &records[i]
 		if r.Seq, r.Input = uint64(i+1), make([]byte, 150); i > 0 {
@@ -91,16 +92,16 @@ func chain(n int) []storage.Record {
 	return records
 }
 
-func openJournal(t *testing.T, cfg storage.JournalConfig) *storage.Journal {
+func openJournal(t *testing.T, cfg journal.Config) *journal.Journal {
 	t.Helper()
 	cfg.Dir, cfg.Shard = "memory", 2
-	j, err := storage.OpenJournal(cfg)
+	j, err := journal.Open(cfg)
 	must(t, err)
 	t.Cleanup(func() { must(t, j.Close()) })
 	return j
 }
 
-func archiveNext(t *testing.T, j *storage.Journal, n int) {
+func archiveNext(t *testing.T, j *journal.Journal, n int) {
 	t.Helper()
 	for range n {
 		r, _ := j.NextToArchive()
@@ -113,7 +114,7 @@ func TestArchive_OneRecordIsOneRange(t *testing.T) {
 	all := open(t, config.Archive{Target: config.Target{URL: t.TempDir()}}, time.Now)
 	store := &countingStore{Ranged: all.store}
 	all.store = store
-	cfg, records := storage.JournalConfig{FS: memfs.New(), SegmentRecords: segment, ArchiveStore: all.Shard(2)}, chain(storage.PackSegments*segment)
+	cfg, records := journal.Config{FS: memfs.New(), SegmentRecords: segment, ArchiveStore: all.Shard(2)}, chain(journal.PackSegments*segment)
 	j := openJournal(t, cfg)
 	must(t, j.Append(records))
 	_, err := j.Pack(t.Context())
@@ -138,20 +139,20 @@ func TestArchive_OneRecordIsOneRange(t *testing.T) {
 // The folder has a pack and half of the next one's segments. The target has the other half, in
 // the objects that v0.3.0 wrote.
 func TestArchive_ConvertsEarlierObjects(t *testing.T) {
-	folder, root, records := t.TempDir(), t.TempDir(), chain(2*storage.PackSegments)
-	cfg := storage.JournalConfig{
+	folder, root, records := t.TempDir(), t.TempDir(), chain(2*journal.PackSegments)
+	cfg := journal.Config{
 		FS: memfs.New(), SegmentRecords: 1, Archive: filepath.Join(folder, "00000002"), Fsync: func(<-chan struct{}, func() error) error { return nil },
 	}
 	j := openJournal(t, cfg)
 	must(t, j.Append(records))
 	_, err := j.Pack(t.Context())
 	must(t, err)
-	archiveNext(t, j, 1+storage.PackSegments/2)
+	archiveNext(t, j, 1+journal.PackSegments/2)
 	must(t, j.Close())
 	all := open(t, config.Archive{Folder: folder, Target: config.Target{URL: root}}, time.Now)
 	all.store, cfg.ArchiveStore = objectstore.Dir{Root: root, Sync: func(*os.File) error { return nil }}, all.Shard(2)
 	j = openJournal(t, cfg)
-	archiveNext(t, j, storage.PackSegments/2)
+	archiveNext(t, j, journal.PackSegments/2)
 	for _, want := range []bool{true, false} {
 		must(t, j.Verify(t.Context(), context.Context.Err))
 		if packed, err := j.PackArchived(t.Context(), uint64(len(records))); packed != want || err != nil {
@@ -160,7 +161,7 @@ func TestArchive_ConvertsEarlierObjects(t *testing.T) {
 	}
 	inFolder, _ := filepath.Glob(filepath.Join(folder, "*", "*", "*"))
 	inTarget, _ := filepath.Glob(filepath.Join(root, "*", "*", "*"))
-	if len(inFolder) != 1+storage.PackSegments/2 || len(inTarget) != 1 {
+	if len(inFolder) != 1+journal.PackSegments/2 || len(inTarget) != 1 {
 		t.Errorf("the folder has %d files, and the target %q", len(inFolder), inTarget)
 	}
 }

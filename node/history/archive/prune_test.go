@@ -10,16 +10,16 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/node/config"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/storage/memfs"
 	"github.com/edgereel/edgereel/storage/objectstore"
 	"github.com/edgereel/edgereel/testkit/servers"
 	"github.com/edgereel/edgereel/testkit/tier"
 )
 
-func pruneThrough(t *testing.T, j *storage.Journal, last storage.Record) {
+func pruneThrough(t *testing.T, j *journal.Journal, last journal.Record) {
 	t.Helper()
-	must(t, j.Prune(storage.Boundary{Seq: last.Seq, Hash: last.Hash()}))
+	must(t, j.Prune(journal.Boundary{Seq: last.Seq, Hash: last.Hash()}))
 	for j.Deleting() {
 		must(t, j.DeletePruned(t.Context()))
 	}
@@ -28,7 +28,7 @@ func pruneThrough(t *testing.T, j *storage.Journal, last storage.Record) {
 // An empty folder would look like a bare mount point.
 func TestArchive_WorksAfterPruningTheWholeFolder(t *testing.T) {
 	folder, root, records := t.TempDir(), t.TempDir(), chain(4)
-	cfg := storage.JournalConfig{FS: memfs.New(), SegmentRecords: 1, Archive: filepath.Join(folder, "00000002")}
+	cfg := journal.Config{FS: memfs.New(), SegmentRecords: 1, Archive: filepath.Join(folder, "00000002")}
 	j := openJournal(t, cfg)
 	must(t, j.Append(records))
 	archiveNext(t, j, 2)
@@ -48,10 +48,10 @@ func TestArchive_WorksAfterPruningTheWholeFolder(t *testing.T) {
 // The bucket gets a pack in several parts, a pack's segments one by one, and one more segment.
 func TestArchive_PacksAndPrunesInS3(t *testing.T) {
 	tier.Long(t)
-	const segment, pack = 2, 2 * storage.PackSegments
+	const segment, pack = 2, 2 * journal.PackSegments
 	all := open(t, config.Archive{Target: servers.Start(t)}, time.Now)
 	defer func() { must(t, all.Close()) }()
-	cfg, records := storage.JournalConfig{FS: memfs.New(), SegmentRecords: segment, ArchiveStore: all.Shard(2)}, chain(2*pack+segment)
+	cfg, records := journal.Config{FS: memfs.New(), SegmentRecords: segment, ArchiveStore: all.Shard(2)}, chain(2*pack+segment)
 	random := rand.NewChaCha8([32]byte{1})
 	for i := 1; i < len(records); i++ {
 		if records[i].Prev = records[i-1].Hash(); i < pack {
@@ -63,7 +63,7 @@ func TestArchive_PacksAndPrunesInS3(t *testing.T) {
 	must(t, j.Append(records))
 	_, err := j.Pack(t.Context())
 	must(t, err)
-	archiveNext(t, j, 2+storage.PackSegments)
+	archiveNext(t, j, 2+journal.PackSegments)
 	want := func(objects int, fromSeq uint64) {
 		t.Helper()
 		must(t, j.Close())
@@ -74,12 +74,12 @@ func TestArchive_PacksAndPrunesInS3(t *testing.T) {
 		}
 		must(t, j.ProbeArchive(t.Context()))
 		for seq := uint64(1); seq <= uint64(len(records)); seq += 17 {
-			if r, err := j.Get(seq); seq < fromSeq && !storage.IsPruned(err) || seq >= fromSeq && !bytes.Equal(r.Input, records[seq-1].Input) {
+			if r, err := j.Get(seq); seq < fromSeq && !journal.IsPruned(err) || seq >= fromSeq && !bytes.Equal(r.Input, records[seq-1].Input) {
 				t.Fatalf("record %d: %v", seq, err)
 			}
 		}
 	}
-	want(2+storage.PackSegments, 1)
+	want(2+journal.PackSegments, 1)
 	if packed, err := j.PackArchived(t.Context(), 2*pack); !packed || err != nil {
 		t.Fatalf("packed: %v, %v", packed, err)
 	}

@@ -14,7 +14,7 @@ import (
 
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/seeds"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/testkit/inputs"
 	"github.com/edgereel/edgereel/testkit/released"
 	"github.com/edgereel/edgereel/testkit/tier"
@@ -24,7 +24,7 @@ import (
 // An earlier release writes two packs' worth of segments and one more record.
 const (
 	releasedSegment = 3
-	releasedPack    = storage.PackSegments * releasedSegment
+	releasedPack    = journal.PackSegments * releasedSegment
 	releasedRecords = 2*releasedPack + 1
 )
 
@@ -36,7 +36,7 @@ func writeWith(t *testing.T, r released.Release, dir, kind string) string {
 		kind = "target_v030"
 	}
 	if kind != "disk" {
-		files, archived = append(files, "archiving.go", kind+".go"), storage.PackSegments
+		files, archived = append(files, "archiving.go", kind+".go"), journal.PackSegments
 	}
 	source, replace := r.Source(t), map[string]string{}
 	for _, name := range files {
@@ -57,11 +57,11 @@ func writeWith(t *testing.T, r released.Release, dir, kind string) string {
 }
 
 // hashesOf prints what writeWith returns, after recomputing every leaf and digest.
-func hashesOf(t *testing.T, j *storage.Journal) string {
+func hashesOf(t *testing.T, j *journal.Journal) string {
 	t.Helper()
 	var out strings.Builder
 	must(t, j.Verify(t.Context(), context.Context.Err))
-	must(t, j.Scan(1, releasedRecords, func(r storage.Record) error {
+	must(t, j.Scan(1, releasedRecords, func(r journal.Record) error {
 		fmt.Fprintf(&out, "record %d %x\n", r.Seq, r.Hash())
 		return (&wallet.Record{Epoch: r.Epoch, Seq: r.Seq, Prev: r.Prev, Leaf: r.Leaf, Salt: r.Salt, Input: r.Input, Result: r.Result}).Verify()
 	}))
@@ -102,14 +102,14 @@ func convert(t *testing.T, r released.Release, kind string) {
 	must(t, os.Mkdir(node.Storage.Archive.Target.URL, 0o700))
 	want := writeWith(t, r, dir, kind)
 
-	open := func() *storage.Journal {
-		cfg := storage.JournalConfig{Dir: filepath.Join(dir, "journal"), Shard: 2, SegmentRecords: releasedSegment, Archive: filepath.Join(dir, "archive", "00000002")}
+	open := func() *journal.Journal {
+		cfg := journal.Config{Dir: filepath.Join(dir, "journal"), Shard: 2, SegmentRecords: releasedSegment, Archive: filepath.Join(dir, "archive", "00000002")}
 		if kind == "target" {
 			all, err := Open(&node, time.Now)
 			must(t, err)
 			cfg.ArchiveStore = all.Shard(2)
 		}
-		j, err := storage.OpenJournal(cfg)
+		j, err := journal.Open(cfg)
 		must(t, err)
 		return j
 	}
@@ -118,7 +118,7 @@ func convert(t *testing.T, r released.Release, kind string) {
 		archived, _ := filepath.Glob(filepath.Join(dir, "archive", "*", "*", pattern))
 		return len(local) + len(archived)
 	}
-	if n := count("*.seg*"); n != 2*storage.PackSegments+1 {
+	if n := count("*.seg*"); n != 2*journal.PackSegments+1 {
 		t.Fatalf("%s wrote %d segments", r, n)
 	}
 	j := open()

@@ -12,7 +12,7 @@ import (
 	"github.com/edgereel/edgereel/internal/wait"
 	"github.com/edgereel/edgereel/node/audit"
 	"github.com/edgereel/edgereel/node/trust/keystore"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 )
 
 // partialMoveEveryMS limits the moves of a boundary that is held back, because each one replicates
@@ -118,7 +118,7 @@ func (s *Service) advance(ctx context.Context, shard uint32, cutoffMS int64) (he
 	if found.safeSeq <= old.Seq || heldBack != nil && sinceMS >= 0 && sinceMS < partialMoveEveryMS {
 		return heldBack
 	}
-	var agreed storage.Boundary
+	var agreed journal.Boundary
 	for i, voter := range found.voters { // in turn, so that only the first uploads the roots
 		a, err := s.ask(ctx, voter, question{Shard: shard, PrepareSeq: found.safeSeq})
 		if err != nil {
@@ -133,7 +133,7 @@ func (s *Service) advance(ctx context.Context, shard uint32, cutoffMS int64) (he
 }
 
 // commit records a boundary, unless a hold or a longer term has come first.
-func (s *Service) commit(ctx context.Context, shard uint32, b storage.Boundary, cutoffMS int64) error {
+func (s *Service) commit(ctx context.Context, shard uint32, b journal.Boundary, cutoffMS int64) error {
 	return s.change(ctx, func(r *keystore.Retention) (e keystore.Event, _ error) {
 		nowMS, old := s.cfg.Now().UnixMilli(), r.Boundaries[shard]
 		if allowedMS, _ := cutoff(*r, shard, nowMS); allowedMS < cutoffMS {

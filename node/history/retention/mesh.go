@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 )
 
 // Method is the mesh call that asks a voter about one shard's retention. Its messages are JSON.
@@ -44,7 +44,7 @@ type answer struct {
 	// DeletedSeq is the boundary up to which the voter has finished deleting, or 0.
 	DeletedSeq uint64 `json:"deleted_seq,omitempty"`
 
-	Boundary storage.Boundary `json:"boundary,omitzero"`
+	Boundary journal.Boundary `json:"boundary,omitzero"`
 
 	Exists bool `json:"exists,omitempty"`
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/node/trust/keystore"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -142,11 +142,11 @@ func TestCommit_YieldsToAHold(t *testing.T) {
 	f.stored.TermDays = 124
 	cutoffMS, _ := cutoff(f.stored, 1, f.now.UnixMilli())
 	f.stored.Holds = []keystore.Hold{{Name: "case", Shard: 1}}
-	b := storage.Boundary{Seq: 4096, Hash: [32]byte{1}, BeginsMS: cutoffMS}
+	b := journal.Boundary{Seq: 4096, Hash: [32]byte{1}, BeginsMS: cutoffMS}
 	if err := f.commit(t.Context(), 1, b, cutoffMS); err == nil || f.stored.BoundaryOf(1).Seq != 0 {
 		t.Errorf("the held shard was pruned: %v", err)
 	}
-	for _, next := range []storage.Boundary{b, {Seq: 2048, Hash: [32]byte{2}}} {
+	for _, next := range []journal.Boundary{b, {Seq: 2048, Hash: [32]byte{2}}} {
 		if err := f.commit(t.Context(), 2, next, cutoffMS); err != nil || f.stored.BoundaryOf(2) != b {
 			t.Errorf("the other shard is at %+v: %v", f.stored.BoundaryOf(2), err)
 		}

@@ -14,7 +14,7 @@ import (
 	"github.com/edgereel/edgereel/node/backup"
 	"github.com/edgereel/edgereel/node/mesh/meshcall"
 	"github.com/edgereel/edgereel/node/trust/keystore"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -36,7 +36,7 @@ type Roots interface {
 
 // Replica is one shard on this node.
 type Replica struct {
-	Journal *storage.Journal
+	Journal *journal.Journal
 	View    func(func(*wallet.Shard))
 	Roots   Roots
 }

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/internal/wait"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -176,13 +176,13 @@ func (v *voter) findDue(ctx context.Context, cutoffMS int64) (due uint64, _ erro
 	}()
 	last, _ := v.Journal.Last()
 	end, records, began := v.segmentsBefore(last), uint64(v.Journal.SegmentRecords()), time.Now()
-	for _, stride := range []uint64{storage.PackSegments * records, records} {
+	for _, stride := range []uint64{journal.PackSegments * records, records} {
 		for seq := due + stride; seq <= end; seq += stride {
 			if ctx.Err() != nil || time.Since(began) > searchTime {
 				return due, errors.New("it is still searching its history")
 			}
 			_, atMS, err := v.read(seq)
-			if _, missing := errors.AsType[*storage.MissingError](err); missing {
+			if _, missing := errors.AsType[*journal.MissingError](err); missing {
 				continue // a later record bounds its age
 			}
 			if err != nil {
@@ -198,7 +198,7 @@ func (v *voter) findDue(ctx context.Context, cutoffMS int64) (due uint64, _ erro
 	return due, nil
 }
 
-func (v *voter) read(seq uint64) (rec storage.Record, timeMS int64, err error) {
+func (v *voter) read(seq uint64) (rec journal.Record, timeMS int64, err error) {
 	if rec, err = v.Journal.Get(seq); err != nil {
 		return rec, 0, err
 	}
@@ -211,7 +211,7 @@ func (v *voter) read(seq uint64) (rec storage.Record, timeMS int64, err error) {
 
 // prepare makes the roots up to seq durable on this voter and in its backup, and returns the boundary
 // at seq.
-func (v *voter) prepare(ctx context.Context, seq uint64) (none storage.Boundary, _ error) {
+func (v *voter) prepare(ctx context.Context, seq uint64) (none journal.Boundary, _ error) {
 	first, beginsMS, err := v.read(seq + 1)
 	if err != nil {
 		return none, err
@@ -224,5 +224,5 @@ func (v *voter) prepare(ctx context.Context, seq uint64) (none storage.Boundary,
 			return none, err
 		}
 	}
-	return storage.Boundary{Seq: seq, Hash: first.Prev, BeginsMS: beginsMS}, nil
+	return journal.Boundary{Seq: seq, Hash: first.Prev, BeginsMS: beginsMS}, nil
 }

@@ -5,14 +5,14 @@ import (
 	"fmt"
 
 	"github.com/edgereel/edgereel/node/shards/keyfiles"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/wallet"
 )
 
 // mergeKeyFiles copies the files of idempotency keys that this node lacks from the other
 // survivors, or rebuilds them from the journal, and notes those that remain lost. The files are
 // named after their content, so they can go straight into the data directory.
-func (cfg *Config) mergeKeyFiles(ctx context.Context, id uint32, sh *wallet.Shard, journal *storage.Journal) error {
+func (cfg *Config) mergeKeyFiles(ctx context.Context, id uint32, sh *wallet.Shard, journal *journal.Journal) error {
 	own, lacking := keyfiles.DirOf(cfg.Node.Data, id), 0
 	for _, f := range sh.KeyFiles() {
 		_, absent := own.Read(f)

@@ -28,6 +28,7 @@ import (
 	"github.com/edgereel/edgereel/node/shards/placement"
 	"github.com/edgereel/edgereel/node/shards/replica"
 	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -52,7 +53,7 @@ type Source struct {
 	// Archive is the shard's archive directory on this node, if it has one.
 	Archive string
 	// ArchiveStore is the shard's part of this node's archive target, if it has one.
-	ArchiveStore storage.SegmentArchive
+	ArchiveStore journal.SegmentArchive
 }
 
 // Config describes the new content of a data directory.

@@ -15,6 +15,7 @@ import (
 	"github.com/edgereel/edgereel/node/shards/placement"
 	"github.com/edgereel/edgereel/node/shards/replica"
 	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 )
 
 // GroupRemains describes what a data directory contains of one Raft group. Shard 0 is
@@ -182,16 +183,16 @@ func snapshotsOf(store *storage.Store, id uint32) (raft.SnapshotStore, error) {
 func lastSequence(store *storage.Store, shard, kept, segmentRecords uint32) (uint64, error) {
 	// Verify only recent segments, as a node does. Corruption in old history must not
 	// prevent the recovery of balances.
-	cfg := storage.JournalConfig{
+	cfg := journal.Config{
 		Dir: store.JournalDir(kept), Shard: shard, SegmentRecords: segmentRecords, VerifySegments: replica.VerifiedSegments, OnFatal: func(error) {},
 	}
-	journal, err := storage.OpenJournal(cfg)
+	j, err := journal.Open(cfg)
 	if storage.IsDamage(err) { // the recovery sets the damage aside in its copy of the journal
-		return storage.PeekJournal(cfg)
+		return journal.Peek(cfg)
 	}
 	if err != nil {
 		return 0, fmt.Errorf("open the journal of shard %d: %w", shard, err)
 	}
-	seq, _ := journal.Last()
-	return seq, journal.Close()
+	seq, _ := j.Last()
+	return seq, j.Close()
 }

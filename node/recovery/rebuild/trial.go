@@ -17,6 +17,7 @@ import (
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/node/shards/replica"
 	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -71,7 +72,7 @@ func (t *trial) replay(ctx context.Context, s Source) (*replica.Replica, error) 
 	replayed := make(chan struct{}, 1)
 	r, err := t.manager.OpenShard(replica.ShardConfig{
 		Shard: s.Group, Voters: []string{t.cfg.Node.Node},
-		Journal: storage.JournalConfig{SegmentRecords: t.cfg.SegmentRecords, Archive: s.Archive, ArchiveStore: s.ArchiveStore},
+		Journal: journal.Config{SegmentRecords: t.cfg.SegmentRecords, Archive: s.Archive, ArchiveStore: s.ArchiveStore},
 		Group: func(*replica.Replica) consensus.Config {
 			return consensus.Config{
 				Cluster: t.cfg.Cluster, RecoveredFrom: t.cfg.Node.Cluster, RecoveredEpoch: t.cfg.epoch, Node: t.cfg.Node.Node, Timers: timers(trialElection),
@@ -135,7 +136,7 @@ func (t *trial) startShard(ctx context.Context, s Source) (state *wallet.Shard, 
 // Such records exist if a running node was backed up and its Raft log was copied
 // before its journal. They cannot be replayed, because a journal record contains only
 // part of the original Raft entry.
-func truncateJournal(journal *storage.Journal, lastSeq uint64) error {
+func truncateJournal(journal *journal.Journal, lastSeq uint64) error {
 	if last, _ := journal.Last(); last == lastSeq {
 		return nil
 	}
@@ -143,7 +144,7 @@ func truncateJournal(journal *storage.Journal, lastSeq uint64) error {
 }
 
 // salvage fills the journal's gaps from the other survivors, and notes those that remain.
-func (t *trial) salvage(ctx context.Context, journal *storage.Journal, s Source) error {
+func (t *trial) salvage(ctx context.Context, journal *journal.Journal, s Source) error {
 	for _, dir := range s.OtherJournalDirs {
 		if err := journal.Salvage(ctx, dir); err != nil {
 			return fmt.Errorf("copy segments from %s: %w", dir, err)
@@ -210,7 +211,7 @@ func (t *trial) Clocks(context.Context, []string) ([]int64, error) {
 }
 
 // Segment implements consensus.Peers.
-func (*trial) Segment(context.Context, uint32, []string, storage.SegmentRef) (io.ReadCloser, error) {
+func (*trial) Segment(context.Context, uint32, []string, journal.SegmentRef) (io.ReadCloser, error) {
 	return nil, errTrial
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/edgereel/edgereel/internal/wait"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -25,7 +26,7 @@ const (
 
 // Journal is the journal of a local replica.
 type Journal struct {
-	*storage.Journal
+	*journal.Journal
 	// Version returns the ledger version that the replica has activated.
 	Version func() uint8
 }
@@ -139,7 +140,7 @@ type candidate struct {
 	// packing is set if the journal may have more to pack. Its single segments then wait, so
 	// that archiving does not overtake packing.
 	packing bool
-	next    storage.Range
+	next    journal.Range
 	lastOp  time.Time // zero if there is nothing to archive
 }
 

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/node/config"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/storage/memfs"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -28,7 +28,7 @@ func must(t *testing.T, err error) {
 
 // testShard is a ledger and a journal whose segments have one record.
 type testShard struct {
-	*storage.Journal
+	*journal.Journal
 	files   *memfs.FS
 	ledger  *wallet.Shard
 	archive string
@@ -43,9 +43,9 @@ func newTestShard(t *testing.T, id uint32, archive string) *testShard {
 		s.archive = filepath.Join(archive, string(rune('0'+id)))
 	}
 	var err error
-	s.Journal, err = storage.OpenJournal(storage.JournalConfig{
+	s.Journal, err = journal.Open(journal.Config{
 		Dir: "memory", FS: s.files, Shard: id, SegmentRecords: 1, Archive: s.archive,
-		OnDamage: func(storage.SegmentRef) { s.damaged.Add(1) },
+		OnDamage: func(journal.SegmentRef) { s.damaged.Add(1) },
 		Fsync:    func(_ <-chan struct{}, _ func() error) error { return nil },
 	})
 	must(t, err)
@@ -61,7 +61,7 @@ func (s *testShard) apply(t *testing.T, op wallet.Op) {
 	out, err := s.ledger.Apply(entry.Encode())
 	must(t, err)
 	for _, r := range out.Records {
-		must(t, s.Append([]storage.Record{{Epoch: r.Epoch, Seq: r.Seq, Prev: r.Prev, Leaf: r.Leaf, Salt: r.Salt, Input: r.Input, Result: r.Result}}))
+		must(t, s.Append([]journal.Record{{Epoch: r.Epoch, Seq: r.Seq, Prev: r.Prev, Leaf: r.Leaf, Salt: r.Salt, Input: r.Input, Result: r.Result}}))
 	}
 }
 
@@ -181,7 +181,7 @@ func TestHousekeeper_PacksBacklogBeforeArchivingIt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		archive := t.TempDir()
 		s := newTestShard(t, 1, archive)
-		s.growTo(t, 3*storage.PackSegments+2)
+		s.growTo(t, 3*journal.PackSegments+2)
 		keepHouse(t, config.Storage{LocalBytes: 1, Archive: config.Archive{Folder: archive, AfterHours: 24}}, s)
 		pass(time.Second)
 		s.holds(t, [4]int{0, 0, 2, 3})

@@ -10,7 +10,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/node/leader"
 	"github.com/edgereel/edgereel/node/rounds"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/storage/memfs"
 	"github.com/edgereel/edgereel/testkit/oneshard"
 	"github.com/edgereel/edgereel/testkit/tier"
@@ -59,12 +59,12 @@ func playCometSpins(t *testing.T, players int, operations uint64) *oneshard.Shar
 func TestPack_BytesPerStep(t *testing.T) {
 	tier.CI(t)
 	segment := tier.Size[uint32](256, 4096)
-	steps := uint64(segment) * storage.PackSegments
+	steps := uint64(segment) * journal.PackSegments
 	for _, players := range tier.Size([]int{20}, []int{40, 255}) { // a session ends after 10,000 rounds
 		files := memfs.New()
-		j, err := storage.OpenJournal(storage.JournalConfig{Dir: "memory", FS: files, Shard: oneshard.Number, SegmentRecords: segment})
+		j, err := journal.Open(journal.Config{Dir: "memory", FS: files, Shard: oneshard.Number, SegmentRecords: segment})
 		must(t, err)
-		must(t, playCometSpins(t, players, steps).Scan(1, steps, func(r storage.Record) error { return j.Append([]storage.Record{r}) }))
+		must(t, playCometSpins(t, players, steps).Scan(1, steps, func(r journal.Record) error { return j.Append([]journal.Record{r}) }))
 		before := j.Bytes()
 		_, err = j.Pack(t.Context())
 		must(t, err)

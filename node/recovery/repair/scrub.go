@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/internal/wait"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 )
 
 const (
@@ -47,7 +47,7 @@ func (s *Scrubber) Run(ctx context.Context, j Journal) {
 		return
 	}
 	var logged time.Time
-	s.repeat(ctx, archiveRest, func(ctx context.Context) (storage.ScrubStep, error) {
+	s.repeat(ctx, archiveRest, func(ctx context.Context) (journal.ScrubStep, error) {
 		step, err := j.ScrubArchived(ctx)
 		if err == nil && step.LastSeq > 0 && j.mayPack() && s.hasSpace() {
 			if failure := s.packArchived(ctx, j, step); failure != nil && ctx.Err() == nil && !hasStopped(failure) && isDue(&logged) {
@@ -60,7 +60,7 @@ func (s *Scrubber) Run(ctx context.Context, j Journal) {
 
 // repeat runs passes. One that resumes the pass of an earlier process is followed by another at
 // once, so that every segment is checked after a start.
-func (s *Scrubber) repeat(ctx context.Context, rest time.Duration, next func(context.Context) (storage.ScrubStep, error)) {
+func (s *Scrubber) repeat(ctx context.Context, rest time.Duration, next func(context.Context) (journal.ScrubStep, error)) {
 	for whole := false; ctx.Err() == nil; {
 		step, err := next(ctx)
 		if hasStopped(err) {
@@ -68,7 +68,7 @@ func (s *Scrubber) repeat(ctx context.Context, rest time.Duration, next func(con
 		}
 		s.spend(ctx, func() int64 { return max(step.Bytes, minStepBytes) })
 		switch whole = whole || step.Began; {
-		case errors.Is(err, storage.ErrArchived):
+		case errors.Is(err, journal.ErrArchived):
 			wait.For(ctx, archiveRetry)
 		case step.Ended && whole:
 			wait.For(ctx, rest)
@@ -77,13 +77,13 @@ func (s *Scrubber) repeat(ctx context.Context, rest time.Duration, next func(con
 }
 
 // packArchived holds the turn, so that the node converts one pack at a time.
-func (s *Scrubber) packArchived(ctx context.Context, j Journal, step storage.ScrubStep) (err error) {
+func (s *Scrubber) packArchived(ctx context.Context, j Journal, step journal.ScrubStep) (err error) {
 	s.spend(ctx, func() int64 {
 		var packed bool
 		if packed, err = j.PackArchived(ctx, step.LastSeq); !packed && err == nil {
 			return 0
 		}
-		return 2 * storage.PackSegments * step.Bytes // it reads the segments, and then the pack
+		return 2 * journal.PackSegments * step.Bytes // it reads the segments, and then the pack
 	})
 	return err
 }

@@ -11,7 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 )
 
 func (s *testShard) archiveOldest(t *testing.T, n int) {
@@ -62,13 +62,13 @@ func TestScrubber_RepeatsAndPacksTheArchive(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newTestShard(t, 1, t.TempDir())
 		s.version.Store(packsVersion - 1)
-		s.growTo(t, storage.PackSegments+3)
-		s.archiveOldest(t, storage.PackSegments+1)
+		s.growTo(t, journal.PackSegments+3)
+		s.archiveOldest(t, journal.PackSegments+1)
 		scrubOnePerSecond(t, s)
 		pass(time.Hour)
-		s.holds(t, [4]int{2, 0, storage.PackSegments + 1, 0})
+		s.holds(t, [4]int{2, 0, journal.PackSegments + 1, 0})
 
-		name := fmt.Sprintf("%020d.seg", storage.PackSegments+2)
+		name := fmt.Sprintf("%020d.seg", journal.PackSegments+2)
 		corrupt := bytes.Clone(s.files.Bytes(name))
 		corrupt[50] ^= 1
 		s.files.Put(name, corrupt)

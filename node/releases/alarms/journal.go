@@ -6,7 +6,7 @@ import (
 
 	"github.com/edgereel/edgereel/internal/wait"
 	"github.com/edgereel/edgereel/node/registry"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -19,7 +19,7 @@ const (
 // Journal reads a shard's committed operations.
 type Journal interface {
 	Last() (seq uint64, hash [32]byte)
-	Scan(from, to uint64, fn func(storage.Record) error) error
+	Scan(from, to uint64, fn func(journal.Record) error) error
 }
 
 // Follow tests a shard's rounds while this node leads it, until ctx is done.
@@ -56,11 +56,11 @@ func (f *follower) poll(ctx context.Context) {
 	last, _ := f.journal.Last()
 	if f.seq == 0 {
 		f.seq = last - min(last, rereadRecords)
-		if j, ok := f.journal.(interface{ Boundary() storage.Boundary }); ok {
+		if j, ok := f.journal.(interface{ Boundary() journal.Boundary }); ok {
 			f.seq = max(f.seq, j.Boundary().Seq)
 		}
 	}
-	err := f.journal.Scan(f.seq+1, last, func(rec storage.Record) error {
+	err := f.journal.Scan(f.seq+1, last, func(rec journal.Record) error {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
@@ -106,7 +106,7 @@ func (f *follower) watchReleases() {
 	}
 }
 
-func (f *follower) read(rec *storage.Record) error {
+func (f *follower) read(rec *journal.Record) error {
 	res, err := wallet.DecodeResult(rec.Result)
 	if err != nil || res.Effect != wallet.Applied {
 		return err

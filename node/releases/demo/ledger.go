@@ -12,7 +12,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/node/leader"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -30,7 +30,7 @@ const (
 type ledger struct {
 	wallet  wallet.ID
 	state   *wallet.Shard
-	records []storage.Record
+	records []journal.Record
 	service *leader.Service
 	rand    io.Reader
 	// startMS is the ledger's time at the moment started.
@@ -101,7 +101,7 @@ func (l *ledger) Submit(ctx context.Context, task consensus.Task) (consensus.Ans
 		if len(l.records) == keptRecords {
 			l.records = slices.Delete(l.records, 0, 1)
 		}
-		l.records = append(l.records, storage.Record{
+		l.records = append(l.records, journal.Record{
 			Epoch: r.Epoch, Seq: r.Seq, Prev: r.Prev, Leaf: r.Leaf, Salt: r.Salt, Input: bytes.Clone(r.Input), Result: bytes.Clone(r.Result),
 		})
 	}
@@ -111,16 +111,16 @@ func (l *ledger) Submit(ctx context.Context, task consensus.Task) (consensus.Ans
 	return consensus.Answer{Result: out.Results[0]}, nil
 }
 
-func (l *ledger) Get(seq uint64) (storage.Record, error) {
+func (l *ledger) Get(seq uint64) (journal.Record, error) {
 	for _, r := range l.records {
 		if r.Seq == seq {
 			return r, nil
 		}
 	}
-	return storage.Record{}, &wallet.Refusal{Effect: wallet.NotApplied, Code: wallet.CodeUnknownStep, Detail: "a demo keeps only its latest steps"}
+	return journal.Record{}, &wallet.Refusal{Effect: wallet.NotApplied, Code: wallet.CodeUnknownStep, Detail: "a demo keeps only its latest steps"}
 }
 
-func (l *ledger) Scan(from, to uint64, fn func(storage.Record) error) error {
+func (l *ledger) Scan(from, to uint64, fn func(journal.Record) error) error {
 	for seq := from; seq <= min(to, l.state.Head().Seq); seq++ {
 		r, err := l.Get(seq)
 		if err == nil {

@@ -15,7 +15,7 @@ import (
 
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/internal/wait"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -44,7 +44,7 @@ type Group interface {
 
 // Journal is the local journal of a shard.
 type Journal interface {
-	Scan(from, to uint64, fn func(storage.Record) error) error
+	Scan(from, to uint64, fn func(journal.Record) error) error
 }
 
 // Config configures a [Keeper]. All fields are required.
@@ -147,7 +147,7 @@ func (k *Keeper) files() (files []wallet.KeyFile) {
 
 // List counts the shard's key files, and returns the numbers of those that this replica lacks,
 // from 1. It hurries to fetch them.
-func (k *Keeper) List() (count uint64, numbers storage.Ranges) {
+func (k *Keeper) List() (count uint64, numbers journal.Ranges) {
 	files := k.files()
 	missing := k.cfg.Dir.Missing(files)
 	if len(missing) > 0 {
@@ -155,7 +155,7 @@ func (k *Keeper) List() (count uint64, numbers storage.Ranges) {
 	}
 	for _, f := range files {
 		if count++; len(missing) > 0 && missing[0] == f {
-			missing, numbers = missing[1:], numbers.With(storage.Range{First: count, Last: count})
+			missing, numbers = missing[1:], numbers.With(journal.Range{First: count, Last: count})
 		}
 	}
 	return count, numbers

@@ -6,12 +6,12 @@ import (
 	"math"
 	"slices"
 
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// Scan reads a shard's journal as [storage.Journal.Scan] does.
-type Scan func(from, to uint64, visit func(storage.Record) error) error
+// Scan reads a shard's journal as [journal.Journal.Scan] does.
+type Scan func(from, to uint64, visit func(journal.Record) error) error
 
 // errFull ends a scan of the journal.
 var errFull = errors.New("the key file is full")
@@ -21,7 +21,7 @@ func fill(ctx context.Context, b *wallet.KeyFileBuilder, scan Scan) ([]byte, err
 	if b == nil {
 		return nil, errors.New("its ids had expired before ledger version 11")
 	}
-	err := scan(b.FirstSeq, math.MaxUint64, func(r storage.Record) error {
+	err := scan(b.FirstSeq, math.MaxUint64, func(r journal.Record) error {
 		if b.Full() {
 			return errFull
 		}

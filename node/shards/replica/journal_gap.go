@@ -11,6 +11,7 @@ import (
 
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 )
 
 // repairJournalGap repairs the effect of a bug in an earlier release, which could skip
@@ -41,7 +42,7 @@ func (m *Manager) repairJournalGap(r *Replica, logs raft.LogStore, snapshots *st
 // truncateJournal moves a journal's last records into a file.
 //
 //nolint:wrapcheck // the caller adds context
-func truncateJournal(journal *storage.Journal, last []storage.Record, path string) error {
+func truncateJournal(journal *journal.Journal, last []journal.Record, path string) error {
 	f, err := os.OpenFile(filepath.Clean(path), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return err

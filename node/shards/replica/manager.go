@@ -12,6 +12,7 @@ import (
 
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 )
 
 // Config holds what all replicas of a node share.
@@ -107,7 +108,7 @@ func (m *Manager) stateToOpen(shard uint32) (State, error) {
 // arranges for the next start to create another replica without that journal.
 func (m *Manager) fatalHandler(shard uint32, st State) func(error) {
 	return func(err error) {
-		var diverged *storage.DivergenceError
+		var diverged *journal.DivergenceError
 		if st.Joins && st.Copy < MaxCopy && errors.As(err, &diverged) {
 			err = errors.Join(fmt.Errorf("%w; the next start creates a new replica and keeps %s", err, m.Store.JournalDir(st.StoreID(shard))), m.Update(shard, st.Copy, func(now *State) { *now = st.next() }))
 		} else if errors.As(err, &diverged) {

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 )
 
 // A node dies when a fresh copy has got the journal and nothing says so yet. The next
@@ -23,12 +24,12 @@ func TestReplaceCopy_Again(t *testing.T) {
 	old := State{Version: stateVersion}
 	journal := func(st State, add bool) uint64 {
 		t.Helper()
-		j, err := storage.OpenJournal(storage.JournalConfig{Dir: store.JournalDir(st.StoreID(shard)), Shard: shard})
+		j, err := journal.Open(journal.Config{Dir: store.JournalDir(st.StoreID(shard)), Shard: shard})
 		if err != nil {
 			t.Fatal(err)
 		}
 		if add {
-			err = j.Append([]storage.Record{{Seq: 1}})
+			err = j.Append([]journal.Record{{Seq: 1}})
 		}
 		last, _ := j.Last()
 		if err := errors.Join(err, j.Close()); err != nil {
@@ -65,7 +66,7 @@ func TestEnds_JournalOfAnother(t *testing.T) {
 		if err := st.Save(store, shard); err != nil {
 			t.Fatal(err)
 		}
-		cause := fmt.Errorf("complete the journal: %w", &storage.DivergenceError{Shard: shard, Seq: 7})
+		cause := fmt.Errorf("complete the journal: %w", &journal.DivergenceError{Shard: shard, Seq: 7})
 		c.fatalHandler(shard, st)(cause)
 		if !errors.Is(context.Cause(ctx), cause) {
 			t.Errorf("the node ends with %v", context.Cause(ctx))

@@ -11,6 +11,7 @@ import (
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/consensus/plain"
 	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 )
 
 const (
@@ -31,7 +32,7 @@ type ShardConfig struct {
 	// empty replica then waits to be added, as with Join.
 	Founded bool
 	// Journal supplies the segment size, the archive and the callbacks. OpenShard sets the rest.
-	Journal storage.JournalConfig
+	Journal journal.Config
 	// Group returns the Raft group's configuration with a new transport. It is called
 	// for each attempt to open the replica, before r.Group is set. OpenShard completes
 	// the configuration with the values from this ShardConfig, the replica's storage,
@@ -63,7 +64,7 @@ func (m *Manager) openShard(cfg ShardConfig, st State) (_ *Replica, err error) {
 	if m.Files != nil {
 		j.FS, _ = m.Files(id)
 	}
-	if r.Journal, err = storage.OpenJournal(j); err != nil {
+	if r.Journal, err = journal.Open(j); err != nil {
 		return nil, fmt.Errorf("open shard %d: %w", cfg.Shard, err)
 	}
 	defer func() {

@@ -6,7 +6,7 @@ import (
 	"sync"
 
 	"github.com/edgereel/edgereel/consensus"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 )
 
 // Replica is a node's open replica of one shard. mu guards closed and cancels.
@@ -14,7 +14,7 @@ type Replica struct {
 	Shard uint32
 	// AtStart is the state that the replica was opened with.
 	AtStart State
-	Journal *storage.Journal
+	Journal *journal.Journal
 	Group   *consensus.Group
 
 	mu      sync.Mutex

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 )
 
 // Stored values of Event.Action. The About of a hold's event begins with [Hold.String].
@@ -66,7 +66,7 @@ func (h Hold) String() string {
 // Applies reports whether the hold keeps history of a shard.
 func (h Hold) Applies(shard uint32) bool { return h.Shard == 0 || h.Shard == shard }
 
-// Boundary is the stored form of a [storage.Boundary], with the time at which it was decided.
+// Boundary is the stored form of a [journal.Boundary], with the time at which it was decided.
 type Boundary struct {
 	Seq       uint64 `json:"seq"`
 	Hash      []byte `json:"hash"`
@@ -75,9 +75,9 @@ type Boundary struct {
 }
 
 // BoundaryOf returns the end of a shard's pruned history.
-func (r Retention) BoundaryOf(shard uint32) storage.Boundary {
+func (r Retention) BoundaryOf(shard uint32) journal.Boundary {
 	stored := r.Boundaries[shard]
-	b := storage.Boundary{Seq: stored.Seq, BeginsMS: stored.BeginsMS}
+	b := journal.Boundary{Seq: stored.Seq, BeginsMS: stored.BeginsMS}
 	copy(b.Hash[:], stored.Hash)
 	return b
 }

@@ -4,10 +4,10 @@ import (
 	"bytes"
 	"slices"
 
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/journal"
 )
 
-// WriteOff records that journal segments are permanently lost. See [storage.WriteOff].
+// WriteOff records that journal segments are permanently lost. See [journal.WriteOff].
 type WriteOff struct {
 	Shard   uint32 `json:"shard"`
 	FromSeq uint64 `json:"from_seq"`
@@ -16,10 +16,10 @@ type WriteOff struct {
 }
 
 // WriteOffsOf returns the write-offs of one shard.
-func (r *Record) WriteOffsOf(shard uint32) (found []storage.WriteOff) {
+func (r *Record) WriteOffsOf(shard uint32) (found []journal.WriteOff) {
 	for _, w := range r.WriteOffs {
 		if w.Shard == shard {
-			one := storage.WriteOff{Range: storage.Range{First: w.FromSeq, Last: w.ToSeq}}
+			one := journal.WriteOff{Range: journal.Range{First: w.FromSeq, Last: w.ToSeq}}
 			copy(one.Digest[:], w.Digest)
 			found = append(found, one)
 		}

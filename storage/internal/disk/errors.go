@@ -3,7 +3,10 @@ package disk
 import (
 	"errors"
 	"fmt"
+	"io"
+	"os"
 	"strings"
+	"syscall"
 )
 
 // Errors from opening a data directory. They are wrapped in a message that says what
@@ -29,8 +32,6 @@ var (
 	// ErrFailed is returned for every write after a failed commit or fsync. The write
 	// that failed may still have reached the disk.
 	ErrFailed = errors.New("storage has failed and accepts no more writes")
-	// ErrNotFound means that the journal has no record with that sequence number.
-	ErrNotFound = errors.New("record not found")
 	// ErrMiddle means that a DeleteRange would leave a gap in the log.
 	ErrMiddle = errors.New("range is in the middle of the log")
 )
@@ -60,3 +61,19 @@ func (e *DamageError) Error() string {
 	}
 	return b.String() + ": " + e.Reason
 }
+
+// IsDamage reports whether err means that stored data is corrupt or unreadable.
+func IsDamage(err error) bool {
+	var damage *DamageError
+	return errors.As(err, &damage) || errors.Is(err, syscall.EIO)
+}
+
+// IsDataLoss reports whether err means that stored data is corrupt, unreadable,
+// missing or truncated.
+func IsDataLoss(err error) bool {
+	var damage *DamageError
+	return errors.As(err, &damage) || errors.Is(err, syscall.EIO) || errors.Is(err, os.ErrNotExist) || errors.Is(err, io.EOF)
+}
+
+// DamagedName is the subdirectory to which corrupt files are moved.
+const DamagedName = "damaged"

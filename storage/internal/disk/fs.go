@@ -82,3 +82,13 @@ func (f diskFile) Size() (int64, error) {
 }
 
 func (f diskFile) Sync() error { return datasync(f.File) }
+
+// Tree is an FS with subdirectories, as a journal needs. Its files must also have a
+// Truncate method like that of os.File.
+type Tree interface {
+	FS
+	// Folder returns a subdirectory. If create is set, a missing one is created
+	// durably. The parent's Open and Rename accept paths such as "subdir/file", and
+	// its Remove deletes an empty subdirectory.
+	Folder(name string, create bool) (FS, error)
+}
