@@ -1,14 +1,15 @@
-// Package coverage chooses test players so that every shard has one.
-//
-// A new wallet gets a random shard of its home region. With 24 players on 12 shards,
-// three runs in four would leave a shard without a player, and so would not notice if
-// that shard lost operations or never recovered.
 package experiment
 
 import (
 	"fmt"
 	"slices"
 )
+
+// This file chooses test players so that every shard has one.
+//
+// A new wallet gets a random shard of its home region. With 24 players on 12 shards,
+// three runs in four would leave a shard without a player, and so would not notice if
+// that shard lost operations or never recovered.
 
 // maxBatches is far more than chance requires, so that only a shard that accepts no
 // wallets reaches it.

@@ -1,11 +1,3 @@
-// Package hooks injects faults into nodes built with -tags faults, using the HTTP API
-// in package chaos/faults. Faults are leased, so they heal by themselves if the caller
-// dies.
-//
-// # Concurrency
-//
-// A Caller is safe for concurrent use. Hold starts a goroutine that runs until the
-// returned heal function is called.
 package faults
 
 import (
@@ -20,6 +12,15 @@ import (
 	"sync"
 	"time"
 )
+
+// This file injects faults into nodes built with -tags faults, using the HTTP API
+// in package chaos/faults. Faults are leased, so they heal by themselves if the caller
+// dies.
+//
+// # Concurrency
+//
+// A Caller is safe for concurrent use. Hold starts a goroutine that runs until the
+// returned heal function is called.
 
 // Caller is a client for the fault API on the nodes' admin addresses.
 type Caller struct {

@@ -1,5 +1,3 @@
-// Package profiling implements ProfilingService. It is part of the public API, because the admin
-// address has no authentication.
 package gateway
 
 import (
@@ -13,6 +11,9 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/internal/wait"
 )
+
+// This file implements ProfilingService. It is part of the public API, because the admin
+// address has no authentication.
 
 const maxDurationMS = 60_000
 

@@ -19,37 +19,26 @@ import (
 
 const module = "github.com/edgereel/edgereel"
 
-// mayImport lists the layers, and which other layers each may import. A package belongs
-// to the layer with the longest matching path. A directory that is not listed may import
-// nothing from this module.
-var mayImport = map[string][]string{
-	"cmd": {"chaos", "chaos/sim", "chaos/trio", "client", "node", "node/config", "node/seeds", "gamelogic", "games", "sdk", "transport", "api", "internal", "internal/util"},
-	// Only these two run nodes in their own process. The rest of chaos uses the client.
-	"chaos/sim":  slices.Concat(belowNode, []string{"chaos", "client", "node"}),
-	"chaos/trio": slices.Concat(belowNode, []string{"chaos", "client", "node"}),
-	"chaos":      slices.Concat(belowNode, []string{"chaos/sim", "client"}),
-	"client":     {"transport", "api", "internal", "internal/util"},
-	"node":       belowNode,
-	// The formats of node.yaml and the key files, which commands share with nodes.
-	"node/config": belowNode,
-	"node/seeds":  belowNode,
-	"consensus":   {"wallet", "storage", "transport", "internal/util"},
-	"gamelogic":   {"internal/util"},
-	"storage":     {"internal/util"},
-	"transport":   {"internal/util"},
-	// Utilities know no feature, so the core layers above may import them.
-	"internal/util": {},
-	// A layer cannot use an internal package to reach a layer above itself; see wrongImports.
-	"internal": belowNode,
-	// No layer lists the test kit, so only tests can import it.
-	"internal/testkit": slices.Concat(belowNode, []string{"client", "node"}),
-	"wallet":           {},
-	"api":              {},
-	"games":            {},
-	"sdk":              {},
+// tree lists the directories in the order of ARCHITECTURE.md. A package belongs to the one
+// with the longest matching path, and imports only from there and from earlier ones.
+var tree = []string{
+	"internal", "api", "wallet", "gamelogic", "storage", "transport", "games", "sdk", "consensus", "client", "web", "audit", "analytics",
+	"node/config", "node/seeds", "node/shards", "node/telemetry", "node/mesh", "node/registry", "node/rounds", "node/brands",
+	"node/seamless", "node/jackpots", "node/leader", "node/router", "node/gateway", "node/peers", "node/trust", "node/audit",
+	"node/backup", "node/history", "node/releases", "node/feed", "node/cluster", "node/recovery", "node",
+	"testkit", "chaos", "cmd", "examples",
 }
 
-var belowNode = []string{"node/config", "node/seeds", "consensus", "gamelogic", "games", "storage", "transport", "wallet", "api", "internal", "internal/util"}
+// only narrows what some directories may import.
+var only = map[string][]string{
+	"wallet":    {"api"},
+	"gamelogic": {"internal"},
+	"storage":   {"internal"},
+	"transport": {"internal"},
+	"consensus": {"internal", "wallet", "storage", "transport"},
+	"client":    {"internal", "api", "transport"},
+	"examples":  {"api", "client"},
+}
 
 // pureImports is all of the standard library the wallet may use. A package
 // that could tell one replica from another (clock, disk, network, randomness,
@@ -97,56 +86,23 @@ func goList(ctx context.Context, dir string, args ...string) ([]goPackage, error
 	}
 }
 
-// layerOf returns the layer of a package of this module, or "" for any other package.
-func layerOf(importPath string) string {
-	layer, ours := strings.CutPrefix(importPath, module+"/")
-	if !ours {
-		return ""
-	}
-	for mayImport[layer] == nil && strings.Contains(layer, "/") {
-		layer = layer[:strings.LastIndex(layer, "/")]
-	}
-	return layer
-}
-
-// layersBelow returns the layer and those that it may depend on, directly or through other
-// layers. It does not follow the imports of internal.
-func layersBelow(layer string) []string {
-	all := []string{layer}
-	for i := 0; i < len(all); i++ {
-		for _, next := range mayImport[all[i]] {
-			if next != "internal" && !slices.Contains(all, next) {
-				all = append(all, next)
-			}
+// directoryOf returns the entry of tree to which a package belongs, or "" if there is none.
+// The entry "node" is only that package, so that a new feature must take a place in the order.
+func directoryOf(path string) string {
+	for _, dir := range tree {
+		if path == dir || dir != "node" && strings.HasPrefix(path, dir+"/") {
+			return dir
 		}
 	}
-	return all
-}
-
-// layersBehind returns the layers that an import leads to, looking through internal packages.
-func layersBehind(importPath string, imports map[string][]string) (layers []string) {
-	switch layer := layerOf(importPath); layer {
-	case "":
-	case "internal":
-		for _, next := range imports[importPath] {
-			layers = append(layers, layersBehind(next, imports)...)
-		}
-	default:
-		layers = []string{layer}
-	}
-	return layers
+	return ""
 }
 
 // wrongImports returns one line per import that breaks a rule.
 func wrongImports(packages []goPackage) []string {
-	imports := map[string][]string{}
-	for _, p := range packages {
-		imports[p.ImportPath] = p.Imports
-	}
 	var wrong []string
 	for _, from := range packages {
 		for _, path := range from.Imports {
-			if why := refuses(layerOf(from.ImportPath), path, imports); why != "" {
+			if why := refuses(strings.TrimPrefix(from.ImportPath, module+"/"), path); why != "" {
 				wrong = append(wrong, fmt.Sprintf("%s imports %s: %s", from.ImportPath, path, why))
 			}
 		}
@@ -154,19 +110,24 @@ func wrongImports(packages []goPackage) []string {
 	return wrong
 }
 
-func refuses(from, path string, imports map[string][]string) string {
-	switch to := layerOf(path); {
-	case from == "wallet" && to == "" && !slices.Contains(pureImports, path):
+func refuses(importer, importPath string) string {
+	path, ours := strings.CutPrefix(importPath, module+"/")
+	from, to := directoryOf(importer), directoryOf(path)
+	switch {
+	case importer == "wallet" && !slices.Contains(pureImports, importPath):
 		return "the wallet is pure: no clock, disk, network, randomness or goroutines, and no dependencies"
-	case to == "" || to == from:
+	case !ours:
 		return ""
-	case !slices.Contains(mayImport[from], to):
-		return fmt.Sprintf("%s may import %v", from, mayImport[from])
-	}
-	for _, layer := range layersBehind(path, imports) {
-		if !slices.Contains(layersBelow(from), layer) {
-			return fmt.Sprintf("that would make %s depend on %s", from, layer)
-		}
+	case from == "" || to == "":
+		return "one of them is in no directory of the tree"
+	case to == from:
+		return ""
+	case to == "testkit":
+		return "only tests import testkit"
+	case slices.Index(tree, to) > slices.Index(tree, from):
+		return fmt.Sprintf("%s comes after %s in the tree", to, from)
+	case only[from] != nil && !slices.Contains(only[from], to):
+		return fmt.Sprintf("%s imports only %v", from, only[from])
 	}
 	return ""
 }
@@ -206,58 +167,56 @@ func TestImports(t *testing.T) {
 // TestImports_FindsPlanted proves on a real module that each rule bites.
 func TestImports_FindsPlanted(t *testing.T) {
 	planted := map[string]string{
-		"wallet/a.go":           `import _ "time"`,
-		"wallet/b.go":           `import _ "github.com/edgereel/edgereel/storage"`,
-		"wallet/d/d.go":         `import _ "math/rand/v2"`,
-		"storage/a.go":          `import _ "github.com/edgereel/edgereel/wallet/d"`,
-		"transport/a.go":        `import _ "github.com/edgereel/edgereel/wallet/d"`,
-		"gamelogic/a.go":        `import _ "github.com/edgereel/edgereel/wallet/d"`,
-		"games/a.go":            `import _ "github.com/edgereel/edgereel/gamelogic"`,
-		"api/a.go":              `import _ "github.com/edgereel/edgereel/internal/base"`,
-		"client/a.go":           `import _ "github.com/edgereel/edgereel/node"`,
-		"consensus/a.go":        `import _ "github.com/edgereel/edgereel/gamelogic"`,
-		"node/a.go":             `import _ "github.com/edgereel/edgereel/internal/testkit"`,
-		"cmd/edgereel/a.go":     `import _ "github.com/edgereel/edgereel/consensus"`,
-		"audit/check/a.go":      `import _ "github.com/edgereel/edgereel/node"`,
-		"unlisted/a.go":         `import _ "github.com/edgereel/edgereel/api"`,
-		"internal/base/a.go":    `import _ "github.com/edgereel/edgereel/storage"`,
-		"transport/b.go":        `import _ "github.com/edgereel/edgereel/internal/base"`,
-		"client/b.go":           `import _ "github.com/edgereel/edgereel/internal/base"`,
-		"storage/b.go":          `import _ "github.com/edgereel/edgereel/internal/feature"`,
-		"consensus/b.go":        `import _ "github.com/edgereel/edgereel/internal/feature"`,
-		"internal/util/u/a.go":  `import _ "github.com/edgereel/edgereel/internal/feature"`,
-		"internal/feature/a.go": ``,
-		"internal/util/v/a.go":  ``,
-		"storage/c.go":          `import _ "github.com/edgereel/edgereel/internal/util/v"`,
-		"internal/upward/a.go":  `import _ "github.com/edgereel/edgereel/node"`,
-		"internal/testkit/a.go": ``,
-		"chaos/sim/a.go":        `import _ "github.com/edgereel/edgereel/node"`,
-		"node/b.go":             `import _ "github.com/edgereel/edgereel/consensus"`,
-		"wallet/c.go":           `import _ "math/bits"`,
+		"wallet/a.go":          "time",
+		"wallet/b.go":          module + "/api",
+		"wallet/d/d.go":        module + "/internal/base",
+		"storage/a.go":         module + "/wallet/d",
+		"transport/a.go":       module + "/storage",
+		"gamelogic/a.go":       module + "/api",
+		"api/a.go":             module + "/wallet",
+		"client/a.go":          module + "/consensus",
+		"consensus/a.go":       module + "/gamelogic",
+		"internal/upward/a.go": module + "/api",
+		"audit/verify/a.go":    module + "/node/config",
+		"node/leader/a.go":     module + "/node/gateway/traffic",
+		"node/recovery/a.go":   module + "/node",
+		"node/a.go":            module + "/chaos/faults",
+		"chaos/sim/a.go":       module + "/testkit/poll",
+		"cmd/edgereel/a.go":    module + "/testkit/poll",
+		"examples/a/a.go":      module + "/wallet",
+		"unlisted/a.go":        module + "/api",
+		"node/unlisted/a.go":   module + "/api",
 	}
-	allowed := []string{"internal/feature/a.go", "internal/util/v/a.go", "storage/c.go", "internal/base/a.go", "internal/testkit/a.go", "chaos/sim/a.go", "node/b.go", "wallet/c.go"}
+	allowed := map[string]string{
+		"wallet/c.go":           "math/bits",
+		"wallet/e/e.go":         module + "/api",
+		"wallet/e/f.go":         "time",
+		"storage/b.go":          module + "/internal/base",
+		"consensus/b.go":        module + "/storage/journal",
+		"node/gateway/a.go":     module + "/node/leader",
+		"node/b.go":             module + "/node/recovery",
+		"node/leader/a_test.go": module + "/testkit/poll",
+		"cmd/edgereel/b.go":     module + "/chaos/sim",
+	}
 	dir := t.TempDir()
 	writeFile(t, dir, "go.mod", "module "+module+"\n\ngo 1.27\n")
-	for path, body := range planted {
-		name := filepath.Base(filepath.Dir(path))
-		writeFile(t, dir, path, "package "+name+"\n\n"+body+"\n")
+	for _, files := range []map[string]string{planted, allowed} {
+		for path, imported := range files {
+			writeFile(t, dir, path, fmt.Sprintf("package %s\n\nimport _ %q\n", filepath.Base(filepath.Dir(path)), imported))
+		}
 	}
 	packages, err := goList(t.Context(), dir, "./...")
 	if err != nil {
 		t.Fatal(err)
 	}
 	wrong := wrongImports(packages)
-	for path, body := range planted {
-		if slices.Contains(allowed, path) {
-			continue
-		}
-		imported := strings.Trim(strings.TrimPrefix(body, "import _ "), `"`)
+	for path, imported := range planted {
 		line := fmt.Sprintf("%s/%s imports %s: ", module, filepath.Dir(path), imported)
 		if !slices.ContainsFunc(wrong, func(found string) bool { return strings.HasPrefix(found, line) }) {
 			t.Errorf("not found: %s", line)
 		}
 	}
-	if want := len(planted) - len(allowed); len(wrong) != want {
-		t.Errorf("%d violations, planted %d:\n%s", len(wrong), want, strings.Join(wrong, "\n"))
+	if len(wrong) != len(planted) {
+		t.Errorf("%d violations, planted %d:\n%s", len(wrong), len(planted), strings.Join(wrong, "\n"))
 	}
 }

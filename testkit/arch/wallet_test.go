@@ -57,7 +57,7 @@ func TestWalletIsPure(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, listed := range packages {
-		if layerOf(listed.ImportPath) != "wallet" {
+		if listed.ImportPath != module+"/wallet" {
 			continue
 		}
 		for _, name := range listed.GoFiles {

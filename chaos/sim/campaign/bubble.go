@@ -1,8 +1,3 @@
-// Package bubble runs simulations in virtual time from an ordinary program.
-//
-// A testing/synctest bubble can only be created inside a test. This package therefore
-// starts the test runner itself. The runner takes over the command line and exits the
-// process, so use a dedicated process.
 package campaign
 
 import (
@@ -11,6 +6,12 @@ import (
 	"testing/synctest"
 	"time"
 )
+
+// This file runs simulations in virtual time from an ordinary program.
+//
+// A testing/synctest bubble can only be created inside a test. This package therefore
+// starts the test runner itself. The runner takes over the command line and exits the
+// process, so use a dedicated process.
 
 // Main calls Each with a single simulation.
 func Main(settle time.Duration, f func(t *testing.T) int) { Each(settle, f) }

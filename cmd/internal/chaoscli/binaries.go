@@ -1,4 +1,3 @@
-// Package binaries finds or builds the node binaries that scenarios run.
 package chaoscli
 
 import (
@@ -10,6 +9,8 @@ import (
 	"path/filepath"
 	"strings"
 )
+
+// This file finds or builds the node binaries that scenarios run.
 
 // Variant is a build of the node binary. Its value is the binary's file name.
 type Variant string

@@ -1,4 +1,4 @@
-// Package cli implements the commands of edgereel-chaos.
+// Package chaoscli implements the commands of edgereel-chaos.
 //
 // Standard output carries only results, so that scripts can parse it. Errors say what
 // to do next. All commands use the same exit codes: 0 pass, 1 the command failed, 2

@@ -48,7 +48,6 @@ type analyticsRun struct {
 	JSON   bool   `help:"Write the log as JSON lines."`
 }
 
-// Help is shown by --help.
 func (*analyticsRun) Help() string {
 	return `Runs until SIGINT or SIGTERM. It retries while the cluster or a sink is down or a
 sink is misconfigured. It can be killed at any time, and several instances can share
@@ -82,7 +81,6 @@ type analyticsStatus struct {
 	JSON   bool   `help:"Print JSON, see docs/cli-json.md."`
 }
 
-// Help is shown by --help.
 func (*analyticsStatus) Help() string {
 	return `Exit codes: 0 all sinks work, 10 a sink is failing, has dead letters or has not
 started, or a webhook is over a minute behind, 1 the service does not respond.

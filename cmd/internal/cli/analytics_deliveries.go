@@ -48,7 +48,6 @@ type deliveryReport struct {
 	Body json.RawMessage `json:"body,omitempty"`
 }
 
-// Help is shown by --help.
 func (*analyticsDeliveries) Help() string {
 	return `Prints the newest deliveries first. For each shard, the log keeps the last 100 with
 a failure and the last 100 without one. With --json, dead letters have their body.

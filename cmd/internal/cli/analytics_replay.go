@@ -22,7 +22,6 @@ type webhookReplayReport struct {
 	AfterSeq uint64 `json:"after_seq"`
 }
 
-// Help is shown by --help.
 func (*analyticsReplay) Help() string {
 	return `The messages keep their ids, and new events wait behind them. --after moves one
 shard, and a later cursor skips events, such as one that the receiver always
@@ -82,7 +81,6 @@ type redeliverReport struct {
 	DeadLetters uint32 `json:"dead_letters"`
 }
 
-// Help is shown by --help.
 func (*analyticsRedeliver) Help() string {
 	return `The running service sends each dead letter once more, starting within a minute. One
 that fails again remains a dead letter. They arrive after later events of their
@@ -120,7 +118,6 @@ type resumeReport struct {
 	Webhook string `json:"webhook"`
 }
 
-// Help is shown by --help.
 func (*analyticsResume) Help() string {
 	return `Enables a webhook whose receiver has responded with status 410, and ends a wait for
 Retry-After. Delivery continues where it stopped, so no event is lost.

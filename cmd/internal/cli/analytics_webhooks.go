@@ -70,7 +70,6 @@ type webhookShardReport struct {
 	Detail string `json:"detail,omitempty"`
 }
 
-// Help is shown by --help.
 func (*analyticsWebhooks) Help() string {
 	return `A brand's token shows only that brand's webhooks.
 

@@ -33,7 +33,6 @@ type declareReport struct {
 	Lineage  []listedCluster `json:"lineage"`
 }
 
-// Help is shown by --help.
 func (*backupDeclare) Help() string {
 	return `Records in the target what a restored or recovered cluster is for.
 

@@ -30,7 +30,6 @@ type backupDrill struct {
 	JSON     bool          `help:"Print JSON, see docs/cli-json.md."`
 }
 
-// Help is shown by --help.
 func (*backupDrill) Help() string {
 	return `Restores the newest backup into a scratch cluster on loopback. It verifies the hash
 chains and sums, replays sampled rounds, settles a new round, and removes the scratch

@@ -17,7 +17,6 @@ type backupHistory struct {
 	JSON         bool   `help:"Print JSON, see docs/cli-json.md."`
 }
 
-// Help is shown by --help.
 func (*backupHistory) Help() string {
 	return `Copies a backup's journal segments to an archive directory, where running voters find
 them. Use it after a restore with --segments if the voters cannot reach or decrypt the

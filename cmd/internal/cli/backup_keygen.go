@@ -20,7 +20,6 @@ type backupKeyReport struct {
 	Recipient string `json:"recipient"` // the public key, for backup.recipients
 }
 
-// Help is shown by --help.
 func (*backupKeygen) Help() string {
 	return `Writes an age private key to a file and prints its public key. List the public key
 under backup.recipients in the plan or node.yaml. Keys from age-keygen work too.

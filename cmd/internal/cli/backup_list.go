@@ -44,7 +44,6 @@ type listedGroup struct {
 	HistoryComplete bool            `json:"history_complete"` // whether all older segments or modules are uploaded
 }
 
-// Help is shown by --help.
 func (*backupList) Help() string {
 	return `Shows the backups in a target, the keys that decrypt them, the times to which they can
 be restored, and which cluster was restored from which. It needs neither a key nor a

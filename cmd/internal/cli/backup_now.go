@@ -25,7 +25,6 @@ type backupNow struct {
 	Within time.Duration `help:"How long to wait. The uploads continue afterwards." default:"10m" placeholder:"DURATION" name:"timeout" aliases:"within"`
 }
 
-// Help is shown by --help.
 func (*backupNow) Help() string {
 	return `Takes a new snapshot of every shard and of the registry, and waits until the target
 has them and all older history. Objects that have vanished are uploaded again. The

@@ -56,7 +56,6 @@ type restoreReport struct {
 	Cluster *initReport     `json:"cluster,omitempty"` // as printed by cluster init
 }
 
-// Help is shown by --help.
 func (*backupRestore) Help() string {
 	return `Creates a new cluster from a backup. The result is a directory like that of cluster
 init, in which every voter has its data. The command starts nothing, and prints the

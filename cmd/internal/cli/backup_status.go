@@ -53,7 +53,6 @@ type backupGroupStatus struct {
 
 var errBackupOff = errors.New("a voter has no backup target: set backup.target and backup.recipients in each voter's node.yaml, and restart the voters one at a time")
 
-// Help is shown by --help.
 func (*backupStatus) Help() string {
 	return `Asks the cluster how recent its backup is, which nodes upload it, and what is failing.
 It requires the auditor or admin role.

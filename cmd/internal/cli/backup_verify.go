@@ -18,7 +18,6 @@ type backupVerify struct {
 	JSON     bool   `help:"Print JSON, see docs/cli-json.md."`
 }
 
-// Help is shown by --help.
 func (*backupVerify) Help() string {
 	return `Downloads the whole backup. It checks every signature, size and digest, and that no
 Raft entries or journal segments are missing. With --identity, it also decrypts every

@@ -32,7 +32,6 @@ type benchWasm struct {
 	JSON    bool   `help:"Print JSON, see docs/cli-json.md."`
 }
 
-// Help is shown by --help.
 func (*benchWasm) Help() string {
 	return `Runs the same game as native Go and as a module from each SDK, alternating every few
 milliseconds. It also measures the sandbox's other costs: fuel metering, a

@@ -25,7 +25,6 @@ type benchAnalytics struct {
 	Profile       string   `help:"Write a CPU profile of this process to FILE." placeholder:"FILE" type:"path"`
 }
 
-// Help is shown by --help.
 func (*benchAnalytics) Help() string {
 	return `Runs three nodes and the analytics service, with PostgreSQL as its only sink:
 

@@ -27,7 +27,6 @@ type benchBackup struct {
 	Profile string  `help:"Write a CPU profile of the whole run to FILE." placeholder:"FILE" type:"path"`
 }
 
-// Help is shown by --help.
 func (*benchBackup) Help() string {
 	return `Runs two clusters of three nodes in this process, and registers the same players in
 one shard of each. One cluster is backed up to a directory on the same disk.

@@ -20,7 +20,6 @@ type benchCapacity struct {
 	JSON    bool    `help:"Print JSON, see docs/cli-json.md."`
 }
 
-// Help is shown by --help.
 func (*benchCapacity) Help() string {
 	return `Creates two clusters with 12 shards on loopback, and grows one from three voters to
 six. It then plays at a fixed rate on each in turn, and reports the CPU time, journal

@@ -16,7 +16,6 @@ type benchConsensus struct {
 	Profile string  `help:"Write a CPU profile of the measured process to FILE." placeholder:"FILE" type:"path"`
 }
 
-// Help is shown by --help.
 func (*benchConsensus) Help() string {
 	return `Runs three complete nodes in this process, with mutual TLS over QUIC on real
 sockets, real fsyncs, the journal, the hash chain and metrics. Clients deposit and

@@ -17,7 +17,6 @@ type benchIdle struct {
 	JSON    bool    `help:"Print JSON, see docs/cli-json.md."`
 }
 
-// Help is shown by --help.
 func (*benchIdle) Help() string {
 	return `Creates a cluster of three node processes on loopback, and measures what a node uses
 while it has no requests. Requires Linux. Keep the machine otherwise idle, because

@@ -27,7 +27,6 @@ type benchOverload struct {
 	Queue         int     `help:"The nodes' limits.queue (default ${default})." default:"4096" placeholder:"N"`
 }
 
-// Help is shown by --help.
 func (*benchOverload) Help() string {
 	return `Starts three node processes and measures the peak goodput of one shard. Goodput
 counts the rounds acknowledged within 250 ms. One operator then offers 10 times the

@@ -21,7 +21,6 @@ type benchSeamless struct {
 	Shards   int     `help:"Number of shards (default 3)." placeholder:"N"`
 }
 
-// Help is shown by --help.
 func (*benchSeamless) Help() string {
 	return `Starts three node processes with a transfer brand and a seamless brand. The seamless
 brand's wallet runs in this process, on loopback and without TLS.

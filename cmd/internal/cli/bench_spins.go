@@ -31,7 +31,6 @@ type benchSpins struct {
 	Jackpot bool    `help:"Put the game into a jackpot pool with four tiers."`
 }
 
-// Help is shown by --help.
 func (*benchSpins) Help() string {
 	return `Starts three node processes and plays rounds end to end: from the client over QUIC
 to the nearest node, to the shard's leader, through the game's sandbox, to the disks
@@ -88,7 +87,6 @@ type benchFailover struct {
 	Seconds    float64 `help:"With --own-clients, how long to measure after the fault (default ${default})." default:"25" placeholder:"N"`
 }
 
-// Help is shown by --help.
 func (*benchFailover) Help() string {
 	return `Starts three node processes under load and fails the leader of one shard after
 another, waiting for the cluster to recover each time. It measures the time from

@@ -26,7 +26,6 @@ type benchSuite struct {
 	JSON    bool     `help:"Print JSON, see docs/cli-json.md."`
 }
 
-// Help is shown by --help.
 func (*benchSuite) Help() string {
 	return `Measures complete rounds, durable operations, failover and the game sandbox. This
 takes a few minutes; keep the machine otherwise idle.

@@ -23,7 +23,6 @@ type benchWallets struct {
 	Profile string  `help:"Write a CPU profile of the whole run to FILE." placeholder:"FILE" type:"path"`
 }
 
-// Help is shown by --help.
 func (*benchWallets) Help() string {
 	return `Runs three complete nodes in this process and opens wallets in one shard through its
 Raft log.

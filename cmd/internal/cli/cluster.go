@@ -49,7 +49,6 @@ type clusterGroup struct {
 
 type clusterStatus struct{ reachFlags }
 
-// Help is shown by --help.
 func (*clusterStatus) Help() string {
 	return `Queries every member of the cluster, including nodes that the cluster file lacks,
 and lists those that do not respond. VOTES shows the shards in which a node votes,

@@ -25,7 +25,6 @@ type approvalsReport struct {
 	Approvals string `json:"approvals"` // always by-token
 }
 
-// Help is shown by --help.
 func (*clusterApprovals) Help() string {
 	return `From now on, resolving a round, approving a release, and a withdrawal or reversal that
 needs a second approver take two different people's tokens. A name in a request no

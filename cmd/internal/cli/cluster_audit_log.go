@@ -47,7 +47,6 @@ type auditEventReport struct {
 	Node           string `json:"node"`     // the voter that ran the call; empty for changes to trust and releases
 }
 
-// Help is shown by --help.
 func (*clusterAuditLog) Help() string {
 	return `Lists who changed keys, tokens, members, upgrades, profiles and releases, oldest
 first. The cluster never removes an event. Requires the auditor or admin role.

@@ -32,7 +32,6 @@ type certificateReport struct {
 	Kept        string `json:"kept"` // the directory to which the old CA was moved; empty if the CA was not replaced
 }
 
-// Help is shown by --help.
 func (*clusterCertificate) Help() string {
 	return `Issues a certificate and a new private key for one node, using the name, region and
 public address in its node.yaml. Copy the files to the node's host; a running node

@@ -25,7 +25,6 @@ type clockReport struct {
 	TimeMS int64  `json:"time_ms"`
 }
 
-// Help is shown by --help.
 func (*clusterConfirmClocks) Help() string {
 	return `If the nodes' clocks jump by more than an hour, the ledger may ignore the jump and
 keep its own time. The nodes then log that "the voters' clocks jumped". Once the

@@ -13,7 +13,6 @@ type clusterEnv struct {
 	Cluster string `help:"Cluster file or name (default: $$EDGEREEL_CLUSTER, or else the cluster of the last dev, login or use)." placeholder:"FILE" type:"path"`
 }
 
-// Help is shown by --help.
 func (*clusterEnv) Help() string {
 	return `Prints shell variables for curl and scripts. NODE and ADMIN are the addresses of the
 first node, and NODES lists the addresses of all nodes, separated by spaces.

@@ -47,7 +47,6 @@ type initNodeReport struct {
 	Area   string `json:"area,omitempty"` // present if the node's region is in an area
 }
 
-// Help is shown by --help.
 func (*clusterInit) Help() string {
 	return `Creates everything that a new cluster needs before its first start. DIR/nodes has a
 directory for each node with its node.yaml, certificate and keys. DIR/ca holds the

@@ -34,7 +34,6 @@ type inviteReport struct {
 	Token       string `json:"token"`
 }
 
-// Help is shown by --help.
 func (*clusterInvite) Help() string {
 	return `Prints a single-use join token. Redeem it on the new host with edgereel node join.
 Treat the token like a password, because a voter receives the cluster's keys.
@@ -101,7 +100,6 @@ type nodeJoinReport struct {
 	Config  string `json:"config"` // the path of the node's configuration file
 }
 
-// Help is shown by --help.
 func (*nodeJoin) Help() string {
 	return `Generates this host's private key, redeems a token from edgereel cluster invite, and
 writes node.yaml, the certificate and the keys. An existing node.yaml and existing

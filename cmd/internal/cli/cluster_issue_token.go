@@ -45,7 +45,6 @@ type tokenReport struct {
 	Shortened bool `json:"shortened,omitempty"` // true if the token expires sooner than requested, with the caller's own
 }
 
-// Help is shown by --help.
 func (*clusterToken) Help() string {
 	return `Each role grants access to:
 

@@ -26,7 +26,6 @@ type keepCopyReport struct {
 	ShardSeq uint64 `json:"shard_seq"`
 }
 
-// Help is shown by --help.
 func (*clusterKeepCopy) Help() string {
 	return `If the replicas of a shard diverge and no majority agrees, each of them stops and
 stays stopped across restarts. This command declares one replica correct. Stop its

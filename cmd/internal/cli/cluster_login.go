@@ -100,7 +100,6 @@ type loginReport struct {
 	ExpiresAtMS int64    `json:"expires_at_ms"`
 }
 
-// Help is shown by --help.
 func (*clusterLogin) Help() string {
 	return `Takes a token from edgereel cluster issue-token --login, writes a cluster file to your
 configuration directory, and makes that cluster the default. Without a token, it

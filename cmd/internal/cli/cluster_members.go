@@ -62,7 +62,6 @@ type clusterDecommission struct {
 	DryRun bool   `help:"Only print the groups that the node would leave. The cluster may still reject the removal."`
 }
 
-// Help is shown by --help.
 func (*clusterDecommission) Help() string {
 	return `Removes a node from every shard and from the release registry, one Raft group at a
 time. If the node leads a group, leadership is transferred first. The other nodes
@@ -140,7 +139,6 @@ type drainReport struct {
 	Node   string `json:"node"`
 }
 
-// Help is shown by --help.
 func (*clusterDrain) Help() string {
 	return `Prepares a node for shutdown, so that stopping it causes no election. The node
 transfers all its leaderships, accepts no new ones, and asks the other nodes to send
@@ -178,7 +176,6 @@ type clusterJoin struct {
 	Replace string   `help:"Remove this node from each shard once the new node votes there, and decommission it if it has no vote left." placeholder:"NODE"`
 }
 
-// Help is shown by --help.
 func (*clusterJoin) Help() string {
 	return `Run this command on the new node's host. It sets "join: true" on the shards in the
 node's configuration, so that the node opens them empty instead of bootstrapping

@@ -33,7 +33,6 @@ type clusterRebalance struct {
 	Within    time.Duration     `help:"Stop waiting after this time. The moves continue." default:"24h" placeholder:"DURATION" name:"timeout" aliases:"within"`
 }
 
-// Help is shown by --help.
 func (*clusterRebalance) Help() string {
 	return `Prints a plan that spreads the shards and their leaders evenly over the voters of
 each region. With --yes, the cluster then moves one replica at a time while players

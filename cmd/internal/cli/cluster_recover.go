@@ -64,7 +64,6 @@ type remainsReport struct {
 	LostFromSeq uint64 `json:"lost_from_seq,omitempty"`
 }
 
-// Help is shown by --help.
 func (*clusterRecover) Help() string {
 	return `Use this only if a shard has permanently lost its quorum. It creates a new cluster
 with one stopped node as the only voter. Run it on that node's host, as the node's

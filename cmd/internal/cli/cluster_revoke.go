@@ -27,7 +27,6 @@ type revokeReport struct {
 	Tokens []issuedTokenReport `json:"tokens"` // the holder's recorded tokens that were revoked
 }
 
-// Help is shown by --help.
 func (*clusterRevoke) Help() string {
 	return `Every node that can reach a voter enforces the revocation within 10 s, including on
 open connections.

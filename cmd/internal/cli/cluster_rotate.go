@@ -48,7 +48,6 @@ func (c *clusterRotate) Validate() error {
 	return nil
 }
 
-// Help is shown by --help.
 func (*clusterRotate) Help() string {
 	return `Replaces a key without interrupting play. Each step waits for every voter and every
 live node, and prints which nodes it is waiting for. The result names the stopped

@@ -25,7 +25,6 @@ type seedKeyReport struct {
 	UsedFromMS int64    `json:"used_from_ms"` // when new sessions start to use the key; 0 with --copy
 }
 
-// Help is shown by --help.
 func (*clusterSeedKey) Help() string {
 	return `Anyone who has the seed key and a copy of the ledger can predict the outcomes of
 open sessions. Adding a new key limits the damage from a stolen one. The existing

@@ -35,7 +35,6 @@ type trafficBlockReport struct {
 	Calls     uint64 `json:"calls"` // the calls that arrived during the block
 }
 
-// Help is shown by --help.
 func (*clusterBlocks) Help() string {
 	return `If traffic.block_after_refusals is set, a node temporarily blocks an address that
 keeps failing to authenticate, or a wallet whose player keeps exceeding the rate

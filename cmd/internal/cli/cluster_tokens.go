@@ -42,7 +42,6 @@ func tokenReports(tokens []*edgereelv1.IssuedToken) []issuedTokenReport {
 	return reports
 }
 
-// Help is shown by --help.
 func (*clusterTokens) Help() string {
 	return `Lists the unexpired tokens that the cluster has issued, and the one from cluster init.
 Tokens that were signed offline with --config are not listed. Requires the role auditor,

@@ -90,7 +90,6 @@ type trustEventReport struct {
 	About  string `json:"about"`
 }
 
-// Help is shown by --help.
 func (*clusterTrust) Help() string {
 	return `Shows when each node's certificate expires, the cluster's keys, pending invitations,
 and up to 1000 recent changes to them. edgereel cluster audit-log lists all changes.

@@ -91,7 +91,6 @@ func checkedNodes(r *roll.Roll) string {
 	return "All nodes except the stopped edges (" + strings.Join(r.Stopped(), ", ") + ")"
 }
 
-// Help is shown by --help.
 func (*clusterUpgrade) Help() string {
 	return `Runs your restart command for one node at a time, edge nodes first and leaders last.
 The command receives NODE, REGION and RELEASE in its environment, and must stop the
@@ -168,7 +167,6 @@ type clusterActivate struct {
 	CapRule       *uint32 `help:"Also switch capped jackpot tiers to this rule, which must be 2 or 3." placeholder:"N"`
 }
 
-// Help is shown by --help.
 func (*clusterActivate) Help() string {
 	return `Finalizes an upgrade: the shards and the release registry switch to the rules of the
 new release. You cannot roll back afterwards, and a node that runs the previous

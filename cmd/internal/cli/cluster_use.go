@@ -25,7 +25,6 @@ type useReport struct {
 	Chosen   string   `json:"chosen"` // the cluster that commands use by default; empty if it is none of these
 }
 
-// Help is shown by --help.
 func (*clusterUse) Help() string {
 	return `Lists the clusters that you have logged in to. With a name or a cluster file, such as
 the one that dev prints, it makes that cluster the default until the next login, use or

@@ -7,7 +7,6 @@ type completionCommand struct {
 	Shell string `arg:"" help:"One of ${enum}." enum:"bash,zsh,fish"`
 }
 
-// Help is shown by --help.
 func (*completionCommand) Help() string {
 	return `The script completes commands, flags, fixed values and file names. It never contacts
 a cluster. To enable it, add the line for your shell to the shell's startup file.

@@ -11,7 +11,6 @@ import (
 // devCommand is `edgereel dev`.
 type devCommand struct{ dev.Options }
 
-// Help is shown by --help.
 func (*devCommand) Help() string {
 	return `Starts three regional nodes as separate processes, creates their configuration and
 keys, and stays in the foreground until Ctrl-C.

@@ -27,7 +27,6 @@ type doctorReport struct {
 	Health admin.Health `json:"health"`
 }
 
-// Help is shown by --help.
 func (*doctorCommand) Help() string {
 	return `Checks every member of the cluster, including nodes that the cluster file lacks. It
 reads their status and metrics, and finds out why a node does not respond. It lists

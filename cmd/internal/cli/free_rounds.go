@@ -36,7 +36,6 @@ output says why), 1 rejected, outcome unknown or cluster unreachable, 2 usage.
 Examples:
 `
 
-// Help is shown by --help.
 func (*freeRoundsGrant) Help() string {
 	return `Grants rounds whose stakes your promotion account pays. Running the same command again
 is safe: it grants only to those who were left out. See docs/casino/promotions.md.` + campaignExits +
@@ -72,7 +71,6 @@ func (f *freeRoundsGrant) printTerms(out io.Writer, money func(minor int64) stri
 
 type freeRoundsCancel struct{ campaignFlags }
 
-// Help is shown by --help.
 func (*freeRoundsCancel) Help() string {
 	return `Cancels the rounds of a grant that have not started. Players keep their wins and can
 finish an open round. Running the same command again is safe.` + campaignExits +
@@ -95,7 +93,6 @@ type freeRoundsList struct {
 	Wallet string `arg:"" help:"Wallet id, or the name of a player in the cluster file."`
 }
 
-// Help is shown by --help.
 func (*freeRoundsList) Help() string {
 	return `Lists a wallet's active grants and the latest ones that have ended. Older ones are in
 the wallet's statement.

@@ -29,7 +29,6 @@ type modeReport struct {
 	MaxWinX  uint64 `json:"max_win_x"` // the maximum win, as a multiple of the stake
 }
 
-// Help is shown by --help.
 func (*gamesCommand) Help() string {
 	return `A game that your operator's catalogue does not offer is shown as disabled. With an operator's
 token, the RTP excludes jackpots, whose share edgereel operator jackpots list shows.

@@ -44,7 +44,6 @@ type ledgerVerify struct {
 	To         uint64 `help:"Stop after this sequence of --shard." placeholder:"SEQ"`
 }
 
-// Help is shown by --help.
 func (*ledgerVerify) Help() string {
 	return `Queries every member of the cluster. It compares each replica, at its own last
 sequence, with the most up-to-date one. It recomputes every journal's hash chain,

@@ -25,7 +25,6 @@ type ledgerRound struct {
 	SaveModule string `help:"Also save the module that played the round. A studio's module needs an auditor of the whole cluster." placeholder:"FILE" type:"path"`
 }
 
-// Help is shown by --help.
 func (*ledgerRound) Help() string {
 	return `Reads one round from the records of its wallet. It shows the request and outcome of
 every step, and the seed if the session is closed. With --json, it prints a record

@@ -46,7 +46,6 @@ type followLine struct {
 	Event json.RawMessage `json:"event"`
 }
 
-// Help is shown by --help.
 func (*ledgerFollow) Help() string {
 	return `Prints one line of JSON for each event, in order within each shard, and waits for
 more. An operator's token shows only that operator's events. If the command is

@@ -20,7 +20,6 @@ type retentionHold struct {
 	From     string  `help:"Hold only the history from this date or time on." placeholder:"TIME"`
 }
 
-// Help is shown by --help.
 func (*retentionHold) Help() string {
 	return `Keeps history beyond the retention term, until two approvers release the hold. Without
 --operator or --wallet, it covers the cluster. A hold on a wallet keeps the wallet's whole
@@ -92,7 +91,6 @@ type retentionRelease struct {
 	Name string `arg:"" help:"Name of the hold."`
 }
 
-// Help is shown by --help.
 func (*retentionRelease) Help() string {
 	return `Approves the release of a legal hold. The hold ends when a second approver runs the same
 command within a day. History that only this hold has kept is then deleted permanently.

@@ -24,7 +24,6 @@ type retentionGroup struct {
 
 type retentionShow struct{ reachFlags }
 
-// Help is shown by --help.
 func (*retentionShow) Help() string {
 	return `Shows the retention term, the legal holds, where each shard's history begins, and what
 keeps older history from being deleted. It needs an administrator's token, or that of
@@ -158,7 +157,6 @@ type retentionSet struct {
 	Term string `arg:"" help:"How long history is kept, such as 1830d, or off to keep it forever."`
 }
 
-// Help is shown by --help.
 func (*retentionSet) Help() string {
 	return `Approves a retention term of at least 124 days. It takes effect when a second approver runs
 the same command within a day. From then on, the cluster permanently deletes older history

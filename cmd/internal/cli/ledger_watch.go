@@ -23,7 +23,6 @@ type ledgerWatch struct {
 	Dir string `arg:"" help:"The directory for checkpoints and pinned keys. It is created if necessary." placeholder:"DIR" type:"path"`
 }
 
-// Help is shown by --help.
 func (*ledgerWatch) Help() string {
 	return `Fetches a signed checkpoint of every shard from each of its voters, and demands proof
 that it extends the checkpoints in DIR. It then stores the new ones and exits, so run

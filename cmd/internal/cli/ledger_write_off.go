@@ -26,7 +26,6 @@ type writeOffReport struct {
 	ToSeq   uint64 `json:"to_seq"`
 }
 
-// Help is shown by --help.
 func (*ledgerWriteOff) Help() string {
 	return `Declares that old journal segments are permanently lost, so that nodes stop fetching
 them and their alerts clear. edgereel doctor lists the lost ranges. Balances do not

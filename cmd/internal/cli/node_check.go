@@ -19,7 +19,6 @@ type nodeGroup struct {
 	Wrap   nodeWrap    `cmd:"" help:"Show or change how a node's keys are encrypted."`
 }
 
-// Help is shown by --help.
 func (*nodeGroup) Help() string {
 	return `edgereel node --config FILE is short for edgereel node run --config FILE.`
 }
@@ -38,7 +37,6 @@ type nodeCheckReport struct {
 	Findings []finding.Finding `json:"findings"`
 }
 
-// Help is shown by --help.
 func (*nodeCheck) Help() string {
 	return `Checks the node's certificate and keys, the system's resource limits, the disk, the
 clock, and connectivity to and from the other nodes. It listens on the node's

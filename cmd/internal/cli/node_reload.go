@@ -23,7 +23,6 @@ type reloadReport struct {
 	Changes []config.Change `json:"changes"`
 }
 
-// Help is shown by --help.
 func (*nodeReload) Help() string {
 	return `Makes the node on this host reload its certificates and node.yaml, as SIGHUP does.
 The node applies either all changed settings or none. docs/reference/node-yaml.md lists the

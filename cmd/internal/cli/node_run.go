@@ -15,7 +15,6 @@ import (
 // nodeCommand is `edgereel node`.
 type nodeCommand struct{ nodecmd.Options }
 
-// Help is shown by --help.
 func (*nodeCommand) Help() string {
 	return `Runs until SIGTERM or SIGINT, then transfers leadership and exits. The node reloads
 changed certificate and CA files within 10 s, or immediately on SIGHUP.

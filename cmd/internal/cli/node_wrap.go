@@ -48,7 +48,6 @@ type wrapProviderReport struct {
 	Error    string `json:"error"` // why the provider cannot unwrap the keys, and how to fix that
 }
 
-// Help is shown by --help.
 func (*nodeWrap) Help() string {
 	return `Shows which providers wrap (encrypt) each private key of a node, and whether each
 provider can unwrap it now. With --age, --transit or both, it rewraps the keys with

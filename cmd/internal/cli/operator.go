@@ -78,7 +78,6 @@ type operatorReport struct {
 const brandExitCodes = `Exit codes: 0 all shards updated, 1 rejected or some shards remain (run it again), 2
 usage.`
 
-// Help is shown by --help.
 func (*operatorSet) Help() string {
 	return `Changes only the settings that you pass, without a restart. The profile, jurisdiction,
 minimum cycle, second approver, currencies and the --resume flags need the admin role. An
@@ -159,7 +158,6 @@ type operatorCreate struct {
 	Area     string `help:"Area that holds the player directory, if the cluster has areas. This can never change." placeholder:"NAME"`
 }
 
-// Help is shown by --help.
 func (*operatorCreate) Help() string {
 	return `Needs the admin role, and a jurisdiction or a profile. The operator can open wallets as
 soon as you issue its token with edgereel cluster issue-token. It offers every game until it

@@ -48,7 +48,6 @@ type signingKeyReport struct {
 	AddedAtMS int64  `json:"added_at_ms"`
 }
 
-// Help is shown by --help.
 func (*operatorAccess) Help() string {
 	return `Shows an operator's signing keys and allowed networks, after making the changes that
 you pass. Once an operator has a key, it must sign its changes: set

@@ -20,7 +20,6 @@ type catalogueShow struct {
 	Operator string `arg:"" optional:"" help:"Operator id (default: that of your token)."`
 }
 
-// Help is shown by --help.
 func (*catalogueShow) Help() string {
 	return `Prints YAML or JSON that edgereel operator catalogue set accepts. If the operator has
 no catalogue, it prints one with all the released games.
@@ -63,7 +62,6 @@ type catalogueSet struct {
 	Reason     string  `help:"Reason to record in the ledger." required:"" placeholder:"TEXT"`
 }
 
-// Help is shown by --help.
 func (*catalogueSet) Help() string {
 	return `The catalogue applies to new rounds. An open round can always finish. It may have 1,000
 games and 100 bet levels per currency. Amounts are in minor units:
@@ -118,7 +116,6 @@ type catalogueRemove struct {
 	Reason   string `help:"Reason to record in the ledger." required:"" placeholder:"TEXT"`
 }
 
-// Help is shown by --help.
 func (*catalogueRemove) Help() string {
 	return `The operator's jurisdiction profile, its jackpots and the cluster's stake limits still apply.
 

@@ -47,7 +47,6 @@ type listedPot struct {
 	UnreconciledMinor int64 `json:"unreconciled_minor,omitempty"` // what restores have added to unpaid_minor since the pool last took rounds
 }
 
-// Help is shown by --help.
 func (*jackpotsList) Help() string {
 	return `PRIZE is what players see. FUND is the part that contributions and adjustments have paid
 for, without the seed. Pools are defined in the catalogue; see docs/casino/promotions.md.

@@ -41,7 +41,6 @@ type potAdjustment struct {
 	Applied     bool     `json:"applied"` // false while it waits for a second approver
 }
 
-// Help is shown by --help.
 func (*jackpotsAdjust) Help() string {
 	return `Two administrators must request the same adjustment within a day. It changes only pots'
 funds, and no wallet. A retry with the same --id is safe.

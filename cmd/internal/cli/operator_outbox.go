@@ -62,7 +62,6 @@ type outboxTotalReport struct {
 	OldestCreatedAtMS int64  `json:"oldest_created_at_ms"`
 }
 
-// Help is shown by --help.
 func (*operatorOutbox) Help() string {
 	return `Lists the bets, wins and cancellations that seamless operators' wallets have not
 acknowledged, oldest first, and then the totals of all of them. The statuses are:

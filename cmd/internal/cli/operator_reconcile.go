@@ -30,7 +30,6 @@ type operatorReconcile struct {
 	SkipForeign bool              `help:"Skip the rows whose id is not Edgereel's, such as those of other providers."`
 }
 
-// Help is shown by --help.
 func (*operatorReconcile) Help() string {
 	return `Compares a seamless operator's own list of transactions with the ledger and the outbox,
 and says what to do about each difference. Pass a range that the file covers. The command

@@ -31,7 +31,6 @@ type settleReport struct {
 	ShardSeq    uint64 `json:"shard_seq"` // the approval's position in the ledger
 }
 
-// Help is shown by --help.
 func (*operatorSettle) Help() string {
 	return `Ends an item that the casino has refused, that has been pending for an hour, or that is
 from before a restore. Two of the operator's approvers must request the same settlement.

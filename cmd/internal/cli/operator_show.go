@@ -75,7 +75,6 @@ func newBrandsReport(brands ...*edgereelv1.Brand) *brandsReport {
 	return report
 }
 
-// Help is shown by --help.
 func (*operatorShow) Help() string {
 	return `With --language, it prints the texts that players read in that language, as the JSON that
 edgereel operator set --language-file accepts. Untranslated texts are in English, so the
@@ -158,7 +157,6 @@ func printBrand(out io.Writer, b *edgereelv1.Brand) error {
 
 type operatorList struct{ reachFlags }
 
-// Help is shown by --help.
 func (*operatorList) Help() string {
 	return `An operator's token sees only that operator.
 

@@ -44,7 +44,6 @@ type walletCheckReport struct {
 	Untested []string          `json:"untested"` // what the verdict does not cover
 }
 
-// Help is shown by --help.
 func (*operatorVerify) Help() string {
 	return `Tests a casino's wallet server against the contract in docs/casino/seamless-wallet.md,
 and says how to fix each failure. It needs no cluster.

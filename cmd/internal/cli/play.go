@@ -46,7 +46,6 @@ type playCommand struct {
 	depositedMinor, jackpotMinor atomic.Int64
 }
 
-// Help is shown by --help.
 func (*playCommand) Help() string {
 	return `Plays rounds on the nearest healthy node and prints a summary. If that node fails,
 the client fails over to another node and retries with the same idempotency keys.

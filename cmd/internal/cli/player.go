@@ -96,7 +96,6 @@ func newBlockReport(b *edgereelv1.PlayerBlock) *blockReport {
 	}
 }
 
-// Help is shown by --help.
 func (*playerBlock) Help() string {
 	return `Once this command returns, the player cannot play, open a session or deposit on any
 node. Their tokens are revoked and their sessions are closed. An open round keeps
@@ -114,7 +113,6 @@ Examples:
   edgereel player block anna --person ben --reason "court order 12" --freeze-money --id court-12`
 }
 
-// Help is shown by --help.
 func (*playerUnblock) Help() string {
 	return `The player needs a new token. Their earlier tokens and sessions stay invalid.
 Other blocks stay in force, and a self-exclusion cannot be lifted early.

@@ -15,7 +15,6 @@ type playerBlocks struct {
 	Player string `arg:"" help:"Player id, as passed to OpenWallet."`
 }
 
-// Help is shown by --help.
 func (*playerBlocks) Help() string {
 	return `Exit codes: 0 listed, 1 failed, 2 usage.
 

@@ -17,7 +17,6 @@ type playerErase struct {
 	AllowUnknownPlayer bool `help:"Accept a player who has no wallet, or who was erased before."`
 }
 
-// Help is shown by --help.
 func (*playerErase) Help() string {
 	return `Closes all the player's wallets permanently, and removes the link between them and the
 player id. It cannot be undone, and a restore applies it again. Blocks and

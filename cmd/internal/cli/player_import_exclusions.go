@@ -23,7 +23,6 @@ type playerExclude struct {
 	AllowSimilar       bool `help:"Succeed although some ids resemble those of other players, who stay free to play."`
 }
 
-// Help is shown by --help.
 func (*playerExclude) Help() string {
 	return `Nobody can lift these self-exclusions early. Every id is excluded as written. The command
 names the ids that a spreadsheet has probably changed, and those that it cannot check

@@ -31,7 +31,6 @@ type launchReport struct {
 	ExpiresAtMS int64  `json:"expires_at_ms"`
 }
 
-// Help is shown by --help.
 func (*playerLaunch) Help() string {
 	return `Prints a URL to open in a browser or an iframe. It works once, within 60 seconds, and
 only for this game.

@@ -18,7 +18,6 @@ type playerSignOut struct {
 	Key    string `help:"Idempotency key (default: a new key)." placeholder:"ID"`
 }
 
-// Help is shown by --help.
 func (*playerSignOut) Help() string {
 	return `Revokes the player's tokens and launch URLs in all their wallets. Open rounds stay
 open, and a new launch continues them.

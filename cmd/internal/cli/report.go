@@ -112,7 +112,6 @@ type reportRevenue struct {
 	NoPlayers bool     `help:"Do not count distinct players, which is faster for long periods by game."`
 }
 
-// Help is shown by --help.
 func (*reportRevenue) Help() string {
 	return reportHelp(`Gross gaming revenue (GGR) is turnover less wins, without free and refunded rounds.
 Wins include jackpot prizes.
@@ -154,7 +153,6 @@ func (c *reportRevenue) show(ctx context.Context, std *streams, columns string) 
 
 type reportFreeRounds struct{ reportRevenue }
 
-// Help is shown by --help.
 func (*reportFreeRounds) Help() string {
 	return reportHelp(`Free stakes are the rounds' face value, and free wins are what they cost the brand.
 Net is GGR less the free wins.`, "  edgereel report free-rounds --by game")
@@ -170,7 +168,6 @@ type reportRTP struct {
 	gameFilterFlag
 }
 
-// Help is shown by --help.
 func (*reportRTP) Help() string {
 	return reportHelp(`The actual RTP is wins divided by turnover. The mean RTP gives every round the same
 weight, and a correct game's is within the band at least 99% of the time.
@@ -196,7 +193,6 @@ type reportLargeWins struct {
 	Limit       uint32 `help:"Wins to list for each currency, at most 1000." default:"20"`
 }
 
-// Help is shown by --help.
 func (*reportLargeWins) Help() string {
 	return reportHelp("Lists the rounds with the largest wins in each currency, including free rounds.",
 		"  edgereel report large-wins --currency EUR --min-win 100000 --limit 1000")
@@ -221,7 +217,6 @@ type reportTransactions struct {
 	ID string `help:"Find this transaction and its reversals, on any day." placeholder:"ID"`
 }
 
-// Help is shown by --help.
 func (*reportTransactions) Help() string {
 	return reportHelp("Lists deposits, withdrawals, reversals, chargebacks and corrections.\nWith --id, it also names the payments that a restore has lost.",
 		`  edgereel report transactions --day yesterday --final --csv > payments.csv
@@ -263,7 +258,6 @@ type reportRounds struct {
 	Limit  uint32 `help:"Rounds to list, at most 1000." default:"20"`
 }
 
-// Help is shown by --help.
 func (*reportRounds) Help() string {
 	return reportHelp("Lists open and closed rounds, newest first.", "  edgereel report rounds demo-eu --limit 5")
 }
@@ -281,7 +275,6 @@ type reportRound struct {
 	Round string `arg:"" help:"Round id, or an id that a seamless casino was sent for the round, its bet or its win."`
 }
 
-// Help is shown by --help.
 func (*reportRound) Help() string {
 	return reportHelp("JSON and CSV include the game's output for each step, in base64.", "  edgereel report round 00f3a1…-17")
 }

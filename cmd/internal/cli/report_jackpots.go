@@ -14,7 +14,6 @@ type reportJackpots struct {
 	By string `help:"Print a row for each day or for each month." default:"day" enum:"day,month"`
 }
 
-// Help is shown by --help.
 func (*reportJackpots) Help() string {
 	return reportHelp(`Each row is one tier of a pool. The opening pot plus the signed amounts is the closing pot.
 A pot excludes its seed, which the brand adds to each prize. "Restores" is the contributions

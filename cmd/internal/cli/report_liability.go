@@ -20,7 +20,6 @@ type reportLiability struct {
 	Undelivered bool   `help:"Show only the bets, wins and cancellations that seamless wallets have not acknowledged." xor:"time"`
 }
 
-// Help is shown by --help.
 func (*reportLiability) Help() string {
 	return reportHelp(`Liability is the stakes of the rounds that are open now, plus their wins so far.
 A second table has what seamless wallets have not acknowledged, in all games. It is read from

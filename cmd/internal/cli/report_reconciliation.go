@@ -13,7 +13,6 @@ type reportReconciliation struct {
 	By string `help:"Print a row for each day or for each month." default:"day" enum:"day,month"`
 }
 
-// Help is shown by --help.
 func (*reportReconciliation) Help() string {
 	return reportHelp(`The sum of the players' opening balances, plus the signed amounts, is the closing sum.
 Money counts on the day on which it moves, even if its round is still open.

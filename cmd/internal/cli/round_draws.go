@@ -25,7 +25,6 @@ type roundDraws struct {
 	ClientSeed string  `help:"The player's seed (default: empty)." placeholder:"TEXT"`
 }
 
-// Help is shown by --help.
 func (*roundDraws) Help() string {
 	return `Derives the draws of a player's rounds with the code that real play uses. Each
 round has one step with its own key, and the server seed changes every 10,000 rounds.

@@ -25,7 +25,6 @@ type freezeReport struct {
 	ShardSeq  uint64 `json:"shard_seq"` // the position of the freeze in the ledger
 }
 
-// Help is shown by --help.
 func (*roundFreeze) Help() string {
 	return `Use this if a player cannot continue a round although its module did not fail. The
 player can no longer play it. Settle it with round resolve: as play-on, or as

@@ -40,7 +40,6 @@ type openRoundReport struct {
 	JackpotPending bool       `json:"jackpot_pending,omitempty"` // true while the round waits for a jackpot's decision
 }
 
-// Help is shown by --help.
 func (*roundList) Help() string {
 	return `Lists your operator's open rounds in all shards, oldest first. A round in the state
 "open" can be finished only by its player. An "abandoned" round, whose session is 30

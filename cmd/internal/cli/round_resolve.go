@@ -18,7 +18,6 @@ type roundGroup struct {
 	Draws   roundDraws   `cmd:"" rare:"" help:"Stream random draws for statistical tests."`
 }
 
-// Help is shown by --help.
 func (*roundGroup) Help() string {
 	return `To look up what a player has played, use edgereel report rounds.`
 }
@@ -44,7 +43,6 @@ type resolveReport struct {
 	ShardSeq     uint64 `json:"shard_seq"` // the approval's position in the ledger
 }
 
-// Help is shown by --help.
 func (*roundResolve) Help() string {
 	return `A round is abandoned if its session is 30 days old, its player is blocked, or the
 operator's term has passed, in which case the cluster plays it out by itself. One

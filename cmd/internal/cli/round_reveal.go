@@ -22,7 +22,6 @@ type revealReport struct {
 	Shards []uint32 `json:"shards"` // the shards that have been restored or recovered
 }
 
-// Help is shown by --help.
 func (*roundReveal) Help() string {
 	return `A restore or recovery ends all open sessions, and their seeds stay sealed because the
 old cluster could still use them. This command lets auditors read those seeds, so that

@@ -22,7 +22,6 @@ type roundVerify struct {
 	Strict     bool   `help:"Exit with 11 if the round is only consistent."`
 }
 
-// Help is shown by --help.
 func (*roundVerify) Help() string {
 	return `Checks a round's signature, the order of its seeds, its draws, its outcome, the
 money that the ledger moved and its ending, and prints the result of each check.

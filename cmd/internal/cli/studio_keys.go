@@ -59,7 +59,6 @@ type keysAdd struct {
 	personFlags
 }
 
-// Help is shown by --help.
 func (*keysAdd) Help() string {
 	return `Requires the admin role. Confirm the key id with the studio over a separate channel
 first.
@@ -108,7 +107,6 @@ type keysRevoke struct {
 	personFlags
 }
 
-// Help is shown by --help.
 func (*keysRevoke) Help() string {
 	return `Requires the admin role. The cluster no longer accepts modules signed with the key,
 and those that it has accepted but not yet released can never be released. This
@@ -151,7 +149,6 @@ func (r reachFlags) change(ctx context.Context, std *streams, named string,
 
 type keysList struct{ reachFlags }
 
-// Help is shown by --help.
 func (*keysList) Help() string {
 	return `Examples:
   edgereel studio keys list

@@ -19,7 +19,6 @@ type studioPreview struct {
 	WebPort  int    `help:"Port of the play page (default: a free port)." placeholder:"N"`
 }
 
-// Help is shown by --help.
 func (*studioPreview) Help() string {
 	return `Runs a single node with only this game, and prints the address of the play page. It
 uses play money and keeps no data. It does not run the release checks; use edgereel

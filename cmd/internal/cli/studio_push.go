@@ -80,7 +80,6 @@ type studioPush struct {
 	Person   string       `help:"Who pushes the release. Someone else must approve it (default: your user name)." placeholder:"NAME"`
 }
 
-// Help is shown by --help.
 func (*studioPush) Help() string {
 	return `Signs the module, its PAR sheet and any rules and front end, and uploads them to the
 nearest node. The node runs the same checks as edgereel studio check, and this

@@ -82,7 +82,6 @@ type (
 	}
 )
 
-// Help is shown by --help.
 func (*studioCanary) Help() string {
 	return `Requires the admin role. The canary is assigned by wallet, and the same wallets stay
 selected. Run the command again with another share to widen or narrow it. The
@@ -93,7 +92,6 @@ Example:
   edgereel studio canary comet-spins@1.1.0 --share 5% --wait --person Ben --reason "first look"`
 }
 
-// Help is shown by --help.
 func (*studioPromote) Help() string {
 	return `Requires the admin role. New rounds use this version in every region. Open rounds
 finish on the version that they started with. The previous version is kept for
@@ -103,7 +101,6 @@ Example:
   edgereel studio promote comet-spins@1.1.0 --wait --person Ben --reason "a quiet night"`
 }
 
-// Help is shown by --help.
 func (*studioRollback) Help() string {
 	return `Requires the admin role. Rolling back a canary stops it. Rolling back a live version
 makes the previous version live again. Open rounds finish on the version that they
@@ -114,7 +111,6 @@ Example:
   edgereel studio rollback comet-spins@1.1.0 --wait --person Ben --reason "players complain"`
 }
 
-// Help is shown by --help.
 func (*studioRetire) Help() string {
 	return `Requires the admin role. The game accepts no new rounds unless another version is
 live. Open rounds can still be finished. Retire a version that was already replaced
@@ -291,7 +287,6 @@ type studioReportCommand struct {
 	HTML string      `help:"Write the report as one HTML file." placeholder:"FILE" type:"path"`
 }
 
-// Help is shown by --help.
 func (*studioReportCommand) Help() string {
 	return `Prints the report that the cluster stored when it checked the release. With --json,
 the stored bytes are printed unchanged.

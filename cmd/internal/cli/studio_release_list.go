@@ -143,7 +143,6 @@ type studioReleases struct {
 	Game string `arg:"" optional:"" help:"List only the releases of this game." placeholder:"GAME"`
 }
 
-// Help is shown by --help.
 func (*studioReleases) Help() string {
 	return `Examples:
   edgereel studio releases
@@ -190,7 +189,6 @@ type studioRelease struct {
 	SaveFrontEnd string      `help:"Download the zip of the release's front end, for review." placeholder:"FILE" type:"path"`
 }
 
-// Help is shown by --help.
 func (*studioRelease) Help() string {
 	return `Shows a release's digests, the progress or result of its check, its RTP alarms, its
 history, the version that each shard runs, and each shard's round and incident counts.

@@ -142,7 +142,6 @@ type studioApprove struct {
 	ClearAlarm string `help:"Clear the RTP alarm of this mode, and lift its suspension. Requires --reason." placeholder:"MODE" xor:"subject"`
 }
 
-// Help is shown by --help.
 func (*studioApprove) Help() string {
 	return `Requires the admin role. The approver must not be the person who pushed the release.
 
@@ -203,7 +202,6 @@ func (m *studioApprove) Run(ctx context.Context, std *streams) error {
 
 type studioReject struct{ moveFlags }
 
-// Help is shown by --help.
 func (*studioReject) Help() string {
 	return `Requires the admin role. Declines a release that needs review, or stops the running
 check of a draft. The studio can push the version again. It also declines a revision

@@ -40,7 +40,6 @@ type bundleReport struct {
 	Missing []string `json:"missing"` // the items that could not be collected, each with the reason
 }
 
-// Help is shown by --help.
 func (*supportBundle) Help() string {
 	return `Collects every node's status and metrics, and the findings of edgereel doctor, into
 one archive. With --config, it adds a local node's configuration, resource limits,

@@ -34,7 +34,6 @@ type walletShow struct {
 	Stale  bool   `help:"Read from the nearest replica, which may be behind. The output shows its sequence."`
 }
 
-// Help is shown by --help.
 func (*walletShow) Help() string {
 	return `Reads the wallet through its shard's Raft log, so the result includes every
 operation that was acknowledged before the call.

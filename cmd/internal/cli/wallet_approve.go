@@ -27,7 +27,6 @@ type approvalReport struct {
 	ExpiresAtMS int64  `json:"expires_at_ms"`
 }
 
-// Help is shown by --help.
 func (*walletApprove) Help() string {
 	return `Prints your approval of one withdrawal, reversal, chargeback, correction or erasure.
 Somebody else passes it to that command with --approval. It is valid for 24 hours and for

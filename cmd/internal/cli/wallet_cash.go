@@ -71,20 +71,17 @@ error says which), 2 usage.
 Examples:
 `
 
-// Help is shown by --help.
 func (*walletDeposit) Help() string {
 	return `Moves money from the operator's cash account to a wallet.` + cashExits +
 		`  edgereel wallet deposit 00f3a1… --amount 5000 --transaction bank-771 --reason "transfer 771"`
 }
 
-// Help is shown by --help.
 func (*walletWithdraw) Help() string {
 	return `Moves money from a wallet to the operator's cash account.` + cashExits +
 		`  edgereel wallet withdraw 00f3a1… --amount 5000 --transaction out-12 --reason "payout 12"
   edgereel wallet withdraw 00f3a1… --amount 900000 --transaction out-13 --reason "payout 13" --approver ben`
 }
 
-// Help is shown by --help.
 func (*walletReverse) Help() string {
 	return `Reverses one deposit, withdrawal or chargeback. If it has not arrived yet,
 it will be rejected when it does.` + cashExits +

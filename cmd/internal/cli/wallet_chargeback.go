@@ -15,7 +15,6 @@ type walletChargeback struct {
 	approverFlags
 }
 
-// Help is shown by --help.
 func (*walletChargeback) Help() string {
 	return `Debits an amount that the payment provider has taken back, even from a blocked wallet.
 What the balance does not cover becomes a debt. If you win the dispute, undo the

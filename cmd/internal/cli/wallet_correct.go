@@ -15,7 +15,6 @@ type walletCorrect struct {
 	approverFlags
 }
 
-// Help is shown by --help.
 func (*walletCorrect) Help() string {
 	return `Credits or debits a wallet, even if its player is blocked. It always needs a second
 approver, and is written to the audit log. What the balance does not cover becomes a

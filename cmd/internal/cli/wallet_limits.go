@@ -29,7 +29,6 @@ type walletLimits struct {
 	Key          string         `help:"Idempotency key (default: a new key)." placeholder:"ID"`
 }
 
-// Help is shown by --help.
 func (*walletLimits) Help() string {
 	return `Changes the limits that you pass, and lists all of them. A stricter limit applies at
 once. A looser one, or 0 for no limit, applies after 24 hours. Times apply to all of

@@ -35,7 +35,6 @@ type rebookReport struct {
 	OtherOperators int    `json:"other_operators"` // the rows that need another operator's token
 }
 
-// Help is shown by --help.
 func (*walletRebook) Help() string {
 	return `Books your operator's rows of undone-cash.csv again, each wallet's in their original
 order. It skips the payments that are booked or cancelled, so it is safe to repeat.

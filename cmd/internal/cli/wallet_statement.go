@@ -26,7 +26,6 @@ type walletStatement struct {
 	Amounts bool `help:"Add the columns amount, stake, win, paid, debt, grant, free_stake and capped to CSV output."`
 }
 
-// Help is shown by --help.
 func (*walletStatement) Help() string {
 	return `Lists a wallet's operations in chronological order. The opening balance plus all
 changes equals the closing balance. Times are ledger times in UTC, and a date means

@@ -18,7 +18,6 @@ type walletTransaction struct {
 	Transaction string `arg:"" help:"Your id for the transaction, or one that a seamless casino was sent."`
 }
 
-// Help is shown by --help.
 func (*walletTransaction) Help() string {
 	return `Looks up a payment or reversal without resending it. The state is
 applied, reversed, cancelled, expired or never_seen. A transaction that was never

@@ -1,8 +1,9 @@
-// Package heap provides a memory ballast that makes garbage collection less frequent,
-// requests huge pages for the heap, and limits it to the available memory.
 package nodecmd
 
 import "runtime"
+
+// This file provides a memory ballast that makes garbage collection less frequent,
+// requests huge pages for the heap, and limits it to the available memory.
 
 // RoomBytes is the size of the ballast. Go collects whenever the heap has doubled. A
 // node with few wallets has a live heap of only about 10 MB, so under load it would

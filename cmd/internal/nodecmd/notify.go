@@ -1,8 +1,3 @@
-// Package notify sends readiness, watchdog and shutdown notifications to systemd,
-// using the protocol of sd_notify(3).
-//
-// It does nothing unless NOTIFY_SOCKET is set. A failure to reach the supervisor never
-// stops the service.
 package nodecmd
 
 import (
@@ -13,6 +8,12 @@ import (
 	"strings"
 	"time"
 )
+
+// This file sends readiness, watchdog and shutdown notifications to systemd,
+// using the protocol of sd_notify(3).
+//
+// It does nothing unless NOTIFY_SOCKET is set. A failure to reach the supervisor never
+// stops the service.
 
 const (
 	// interval is how often the service's state is polled.

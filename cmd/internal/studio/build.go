@@ -36,7 +36,6 @@ type BuildReport struct {
 	mode         string // the first mode, for the suggested next command
 }
 
-// Help is shown by --help.
 func (*Build) Help() string {
 	return `Compiles the project with the flags that a module needs, and checks whether a
 host would accept the result. The language is detected from Cargo.toml (Rust),

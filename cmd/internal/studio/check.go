@@ -32,7 +32,6 @@ type Check struct {
 	Temporary bool `kong:"-"`
 }
 
-// Help is shown by --help.
 func (*Check) Help() string {
 	return `Runs the same checks locally that a cluster runs on a push. It validates the
 binary, the manifest and the PAR sheet; tests determinism in fresh instances, in

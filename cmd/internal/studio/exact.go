@@ -85,7 +85,6 @@ type ExactWin struct {
 	Den      string `json:"den"`
 }
 
-// Help is shown by --help.
 func (*Exact) Help() string {
 	return `Enumerates every sequence of draws in every state of the mode, with the same
 code as real play, and prints exact fractions. The figures assume the module's

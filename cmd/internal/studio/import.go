@@ -61,7 +61,6 @@ type ImportedMode struct {
 	OriginalName string `json:"original_name,omitempty"` // the name in index.json, if the table records one that differs
 }
 
-// Help is shown by --help.
 func (*ImportTable) Help() string {
 	return `Converts the output of Stake Engine's math-sdk (index.json, lookup tables with
 64-bit weights, and compressed books) into one table file. Every book is checked

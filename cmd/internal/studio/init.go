@@ -35,7 +35,6 @@ type InitReport struct {
 	Files    []string `json:"files"` // relative to dir, with slashes
 }
 
-// Help is shown by --help.
 func (*Init) Help() string {
 	return `Creates a project that is ready to build. It contains the kit for the language,
 a small game, its PAR sheet, and a README with the next commands. Nothing is

@@ -67,7 +67,6 @@ type Export struct {
 	Kind string `json:"kind"`
 }
 
-// Help is shown by --help.
 func (*Inspect) Help() string {
 	return `Shows the contents of a module and whether a host would accept it. The module
 runs locally so that its manifest can be read, and does not need to be approved.

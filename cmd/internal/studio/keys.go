@@ -28,7 +28,6 @@ type KeysNewReport struct {
 	PublicFile  string `json:"public_file"`
 }
 
-// Help is shown by --help.
 func (*KeysNew) Help() string {
 	return `Generates an Ed25519 key pair and writes it to two new PEM files. The private
 key (PKCS #8) is readable only by you and never leaves this machine. Give the

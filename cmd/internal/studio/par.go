@@ -26,7 +26,6 @@ type Par struct {
 	Seed      uint64        `help:"Seed of the simulation." default:"1"`
 }
 
-// Help is shown by --help.
 func (*Par) Help() string {
 	return `Writes the PAR sheet of a module. It enumerates every sequence of draws in every
 mode and records the exact figures and the distribution of wins. Review the

@@ -81,7 +81,6 @@ type ReplayDraw struct {
 	Rejects uint32 `json:"rejects"`
 }
 
-// Help is shown by --help.
 func (*Replay) Help() string {
 	return `Replays a recorded round offline from its revealed seed, and compares the draws,
 win, state and presentation of every step bit for bit. On a mismatch, it prints

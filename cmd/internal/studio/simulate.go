@@ -46,7 +46,6 @@ type SimulateReport struct {
 	Breakdown *breakdown.Parts `json:"breakdown"`
 }
 
-// Help is shown by --help.
 func (*Simulate) Help() string {
 	return `Plays random rounds on all cores, with the same code as real play and the
 module's declared strategy. The module runs locally and does not need to be

@@ -72,7 +72,6 @@ type TryAction struct {
 	Choices uint32 `json:"choices"` // how many there are to pick from; 0 for none
 }
 
-// Help is shown by --help.
 func (*Try) Help() string {
 	return `Plays rounds locally, with the same code as real play, and prints each step's
 draws, grid, wins, next actions, state and fuel. Use --choice to make the

@@ -1,5 +1,3 @@
-// Package restoring gives a restore the registry, which it may not import.
-// It is not meant for other programs.
 package restore
 
 import (
@@ -10,6 +8,9 @@ import (
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/node/shards/placement"
 )
+
+// This file gives a restore the registry, which it may not import.
+// It is not meant for other programs.
 
 // Prepare makes cfg restore the newest state of a backup.
 func Prepare(cfg *Config) {

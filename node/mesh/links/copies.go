@@ -1,5 +1,3 @@
-// Package copies is the node's part in refusing a second process of a voter (PROTOCOL 22). It
-// reports the processes that the mesh has refused or keeps waiting.
 package links
 
 import (
@@ -9,6 +7,9 @@ import (
 
 	"github.com/edgereel/edgereel/transport"
 )
+
+// This file is the node's part in refusing a second process of a voter (PROTOCOL 22). It
+// reports the processes that the mesh has refused or keeps waiting.
 
 // Method asks whether a voter objects to a process. The request is "NODE PROCESS", and the
 // response is empty unless the voter objects. Only nodes of v0.6.0 ask.

@@ -1,5 +1,3 @@
-// Package forward sends a call to another node and returns the response. The caller
-// chooses the node and decides how to handle a lost response.
 package meshcall
 
 import (
@@ -14,6 +12,9 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/internal/wait"
 )
+
+// This file sends a call to another node and returns the response. The caller
+// chooses the node and decides how to handle a lost response.
 
 // version is the format version of forwarded messages.
 const version = 1

@@ -1,5 +1,3 @@
-// Package ports checks the TCP ports that a node advertises. Commands and test players prefer QUIC,
-// so they notice nothing when a firewall locks out casinos' servers or browsers.
 package reach
 
 import (
@@ -13,6 +11,9 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/transport/sockets"
 )
+
+// This file checks the TCP ports that a node advertises. Commands and test players prefer QUIC,
+// so they notice nothing when a firewall locks out casinos' servers or browsers.
 
 // The kinds of port.
 const (

@@ -1,6 +1,7 @@
-// Package tally deduplicates the game statistics that several nodes report for the
-// same shard.
 package canary
+
+// This file deduplicates the game statistics that several nodes report for the
+// same shard.
 
 import edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 

@@ -1,5 +1,3 @@
-// Package clientaddr determines a client's IP address, also behind trusted proxies, and
-// carries it in a request's context.
 package traffic
 
 import (
@@ -10,6 +8,9 @@ import (
 	"slices"
 	"strings"
 )
+
+// This file determines a client's IP address, also behind trusted proxies, and
+// carries it in a request's context.
 
 type contextKey struct{}
 

@@ -1,7 +1,8 @@
-// Package linkqueue models the queue of a network link for simulated networks and test proxies.
 package simnet
 
 import "time"
+
+// This file models the queue of a network link for simulated networks and test proxies.
 
 // HeaderBytes is what IPv4 and UDP add to a packet.
 const HeaderBytes = 28

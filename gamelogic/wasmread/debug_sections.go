@@ -1,5 +1,3 @@
-// Package wasmdebug reads and removes the debug sections of a WebAssembly binary. It accepts any
-// input, and ignores what is malformed.
 package wasmread
 
 import (
@@ -7,6 +5,9 @@ import (
 	"strconv"
 	"strings"
 )
+
+// This file reads and removes the debug sections of a WebAssembly binary. It accepts any
+// input, and ignores what is malformed.
 
 const headerBytes = 8
 

@@ -1,5 +1,3 @@
-// Package drawstream derives the draws of an imaginary player's rounds with the code of real play,
-// for statistical tests.
 package cli
 
 import (
@@ -8,6 +6,9 @@ import (
 
 	"github.com/edgereel/edgereel/gamelogic"
 )
+
+// This file derives the draws of an imaginary player's rounds with the code of real play,
+// for statistical tests.
 
 // sessionRounds is the number of rounds after which the ledger requires a new seed.
 const sessionRounds = 10_000

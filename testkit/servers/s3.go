@@ -1,4 +1,3 @@
-// Package s3test runs a real S3 server, SeaweedFS, on loopback for tests.
 package servers
 
 import (
@@ -16,6 +15,8 @@ import (
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/trust/provision"
 )
+
+// This file runs a real S3 server, SeaweedFS, on loopback for tests.
 
 // The server's bucket, and the keys of a user without administrative rights.
 const (

@@ -1,9 +1,3 @@
-// Package bundle collects diagnostics about a cluster and a host into one archive.
-//
-// A bundle contains no keys, tokens or player data. It is built from typed values that
-// hold none, and it lists the files of the data directory without reading them.
-// Anything that cannot be collected is skipped and recorded in missing.txt, so a
-// bundle can also be made for a node that is down.
 package hostcheck
 
 import (
@@ -16,6 +10,13 @@ import (
 	"strings"
 	"time"
 )
+
+// This file collects diagnostics about a cluster and a host into one archive.
+//
+// A bundle contains no keys, tokens or player data. It is built from typed values that
+// hold none, and it lists the files of the data directory without reading them.
+// Anything that cannot be collected is skipped and recorded in missing.txt, so a
+// bundle can also be made for a node that is down.
 
 // maxBytes is the maximum size of one file in a bundle.
 const maxBytes = 16 << 20
