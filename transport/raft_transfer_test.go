@@ -10,6 +10,7 @@ import (
 	"os"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -303,5 +304,22 @@ func TestRaftTransfer_SnapshotOutlivesItsFirstConnection(t *testing.T) {
 		l.must(err)
 		time.AfterFunc(2*time.Second, func() { conn.Close(codeDone, "") })
 		l.must(sendSnapshot(leader, 0, 1e6))
+	})
+}
+
+func TestRaftTransfer_SnapshotNeedsNoExtraLane(t *testing.T) {
+	onRaftLink(t, 1, continents.Path(1, 2), func(t *testing.T, l *raftLink) {
+		var refused atomic.Int32
+		l.a.cfg.Resolve = func(node string) (string, error) {
+			if l.a.pool(node).conn(0) == nil {
+				return l.resolve(node)
+			}
+			refused.Add(1)
+			return "", errors.New("no further connection can be opened")
+		}
+		l.must(sendSnapshot(l.group(1), 0, 6e6))
+		if refused.Load() == 0 {
+			t.Error("the pool never tried to add a lane")
+		}
 	})
 }

@@ -12,7 +12,10 @@ import (
 
 // These methods let package raftnet spread a group's traffic over lanes. Lane 0 carries votes
 // and heartbeats, the next groupLanes carry entries, and the rest belong to the lanePool.
-const groupLanes = 16
+const (
+	groupLanes    = 16
+	firstPoolLane = 1 + groupLanes
+)
 
 func (l *raftLayer) ownLane() int { return 1 + int(l.group%groupLanes) }
 
@@ -41,7 +44,12 @@ func (l *raftLayer) DialPool(ctx context.Context, node raft.ServerAddress, urgen
 		return nil, nil, fmt.Errorf("wait for a connection to %s: %w", node, err)
 	}
 	release = sync.OnceFunc(func() { pool.release(lane) })
-	if conn, err = l.dial(ctx, node, 1+groupLanes+lane, timeout); err != nil {
+	conn, err = l.dial(ctx, node, firstPoolLane+lane, timeout)
+	// A full link can drop a new lane's handshake, so the sender shares the first lane instead.
+	if err != nil && lane > 0 && ctx.Err() == nil && pool.conn(0) != nil {
+		conn, err = l.dial(ctx, node, firstPoolLane, timeout)
+	}
+	if err != nil {
 		release()
 	}
 	return conn, release, err
@@ -60,7 +68,7 @@ func (m *Mesh) pool(node string) *lanePool {
 	defer m.mu.Unlock()
 	if m.pools[node] == nil {
 		m.pools[node] = &lanePool{conn: func(lane int) *Conn {
-			return m.cache.live(connKey{peer: node, alpn: ALPNRaft, lane: 1 + groupLanes + lane})
+			return m.cache.live(connKey{peer: node, alpn: ALPNRaft, lane: firstPoolLane + lane})
 		}}
 	}
 	return m.pools[node]
