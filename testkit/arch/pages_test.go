@@ -1,6 +1,7 @@
 package arch
 
 import (
+	"bytes"
 	"fmt"
 	"path"
 	"regexp"
@@ -15,6 +16,8 @@ var (
 	heading  = regexp.MustCompile(`(?m)^#{1,6} +(.+?) *$`)
 	pageLink = regexp.MustCompile(`\]\(([^()\s]+)\)`)
 	notInID  = regexp.MustCompile(`[^\p{L}\p{N}\- _]`)
+
+	pageNamed = regexp.MustCompile(`\bdocs/[\w/-]+\.md(?:#[\w-]+)?`)
 
 	ruleHeading = regexp.MustCompile(`(?m)^## (\d+)\. `)
 	ruleCited   = regexp.MustCompile(`PROTOCOL(?:'s rules)? (\d+(?:(?:, | and |-|–)\d+)*)`)
@@ -74,6 +77,63 @@ func TestPages_LinksLeadSomewhere(t *testing.T) {
 				t.Error(line)
 			}
 		}
+	}
+}
+
+// Messages, help texts, alerts and comments name pages by their path in the repository.
+func TestPages_NamedPathsExist(t *testing.T) {
+	files := committedFiles(t)
+	named := 0
+	for name, content := range files {
+		if keepsFormerPaths(name) || bytes.IndexByte(content, 0) >= 0 {
+			continue
+		}
+		for _, found := range pageNamed.FindAllString(string(content), -1) {
+			named++
+			switch page, anchor, _ := strings.Cut(found, "#"); {
+			case files[page] == nil:
+				t.Errorf("%s names %s, which does not exist", name, found)
+			case anchor != "" && !slices.Contains(anchors(string(files[page])), anchor):
+				t.Errorf("%s names %s, and the page has no such heading", name, found)
+			}
+		}
+	}
+	if named == 0 {
+		t.Error("no file names a page")
+	}
+}
+
+// keepsFormerPaths reports whether a file is a recording of a release, a released SQL
+// migration, which must never change, or a test that makes up pages.
+func keepsFormerPaths(name string) bool {
+	return strings.Contains(name, "/testdata/released/") || slices.Contains([]string{
+		"analytics/sqlstore/migrations/001_initial.sql", "testkit/arch/pages_test.go", "testkit/arch/tidy_test.go",
+	}, name)
+}
+
+// Every page that is not for look-up is a guide, which belongs to one kind of reader and is short
+// enough to read whole. Words are counted as wc -w counts them.
+func TestPages_GuidesAreShort(t *testing.T) {
+	const wordLimit = 1400
+	guides := 0
+	for name, content := range committedFiles(t) {
+		page, inManual := strings.CutPrefix(name, "docs/")
+		if !inManual || path.Ext(page) != ".md" || page == "README.md" || page == "cli-json.md" {
+			continue
+		}
+		switch path.Dir(page) {
+		case "reference", "design", "releases":
+		case ".":
+			t.Errorf("%s belongs in the directory of its reader", name)
+		default:
+			guides++
+			if words := len(bytes.Fields(content)); words >= wordLimit {
+				t.Errorf("%s has %d words, want fewer than %d: move its details to docs/reference", name, words, wordLimit)
+			}
+		}
+	}
+	if guides == 0 {
+		t.Error("the manual has no guides")
 	}
 }
 

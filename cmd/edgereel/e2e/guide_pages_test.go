@@ -100,8 +100,8 @@ func guideSection(t *testing.T, page, title string) string {
 }
 
 // guideBlocks returns the marked blocks of the project's README and of the pages under docs.
-// The blocks of a continuation are listed under the page that it continues. The tutorial is
-// left out, because TestGuideCommands runs it.
+// The blocks of a continuation are listed under the page that it continues. The two tutorials are
+// left out, because followTutorial runs them.
 func guideBlocks(t *testing.T) map[string][]block {
 	t.Helper()
 	pages, err := fs.Glob(os.DirFS(docsDir), "*/*.md")
@@ -110,7 +110,7 @@ func guideBlocks(t *testing.T) map[string][]block {
 	}
 	all := map[string][]block{"README.md": pageBlocks(t, "../README.md", "")}
 	for _, page := range pages {
-		if page != "studio/tutorial.md" {
+		if page != "studio/tutorial.md" && page != "studio/slot.md" {
 			all[page] = pageBlocks(t, page, "")
 		}
 	}

@@ -32,13 +32,16 @@ func TestGuideCommands(t *testing.T) {
 			if i > 0 {
 				tier.Long(t)
 			}
-			page := page
-			if i > 0 || tier.Size(true, false) { // the templates are for Rust, and take a minute to tune
-				page, _, _ = strings.Cut(page, "\n## Start from a slot\n")
-			}
 			followTutorial(t, bin, strings.NewReplacer("--lang "+languages[0], "--lang "+lang, sources[0], sources[i]).Replace(page))
 		})
 	}
+}
+
+// TestLong_SlotGuideCommands follows docs/studio/slot.md, whose template takes a minute to tune.
+func TestLong_SlotGuideCommands(t *testing.T) {
+	tier.Long(t)
+	t.Parallel()
+	followTutorial(t, program(t), string(readFile(t, filepath.Join(docsDir, "studio", "slot.md"))))
 }
 
 // tutorialRow returns the one-word cells that follow a row's title.

@@ -34,7 +34,7 @@ func exposedReleases(nodes []Node) (notes []finding.Finding) {
 	for _, key := range slices.Sorted(maps.Keys(exposed)) {
 		release := labelOf(exposed[key], "game") + "@" + labelOf(exposed[key], "version")
 		notes = append(notes, finding.Warn("hidden draws of "+release, "if it draws a prize before a choice, players could read that prize from nodes of v0.6.0 or older",
-			"check its earlier rounds as in docs/reference/game-checks.md#releases-that-were-exposed"))
+			"check its earlier rounds as in docs/operate/older-clusters.md#check-the-games-again"))
 	}
 	return notes
 }
