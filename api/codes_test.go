@@ -17,7 +17,7 @@ import (
 // An error that is built with an effect and a status of its own drifts away from docs/reference/errors.md.
 func TestCodes_NoneIsBuiltPastTheTable(t *testing.T) {
 	own := regexp.MustCompile(`\bapi\.(Detailed)?Error\(`)
-	for _, folder := range []string{"../client", "../node", "../node/trust/keystore"} {
+	for _, folder := range []string{"../client", "../node"} {
 		err := filepath.WalkDir(folder, func(path string, _ fs.DirEntry, err error) error {
 			if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
 				return err

@@ -147,7 +147,7 @@ var namesCode = regexp.MustCompile(`(?:[cC]ode\w*(?: +[\w.]*Code)? +=|[cC]ode:|\
 
 func TestCodes_AreThoseOfTheSource(t *testing.T) {
 	used := map[string]string{}
-	for _, folder := range []string{"../api", "../wallet", "../consensus", "../node", "../node/trust/keystore"} {
+	for _, folder := range []string{"../api", "../wallet", "../consensus", "../node"} {
 		err := filepath.WalkDir(folder, func(path string, _ fs.DirEntry, err error) error {
 			if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
 				return err
@@ -162,6 +162,7 @@ func TestCodes_AreThoseOfTheSource(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+	delete(used, "no_way_back") // only nodes send it to each other
 	// The ledger reserves these and never gives them.
 	delete(used, "stale_step")
 	delete(used, "unknown_module_digest")
