@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
-# Builds a release from HEAD: an archive and a Debian package for each architecture, with a
-# static binary and the docs, the TypeScript client as an npm package, and SHA256SUMS. The
-# output is reproducible for the same commit and toolchains. Needs git and GNU tar,
-# Go and dpkg-deb for an architecture, and npm for the client.
+# Builds a release from HEAD: an archive and a Debian package for each architecture, with the
+# static binaries edgereel and edgereel-chaos and the docs, the TypeScript client as an npm
+# package, and SHA256SUMS. The output is reproducible for the same commit and toolchains.
+# Needs git and GNU tar, Go and dpkg-deb for an architecture, and npm for the client.
 #
 #   deploy/release.sh                 everything, into dist/
 #   deploy/release.sh amd64           this architecture only
@@ -41,19 +41,21 @@ trap 'rm -rf "$work"' EXIT
 mkdir -p "$work/source" dist
 git archive "$commit" | tar -x -C "$work/source"
 
-# build ARCHITECTURE FILE
+commands=(./cmd/edgereel ./cmd/edgereel-chaos)
+
+# build ARCHITECTURE DIR
 build() {
 	local stamp=github.com/edgereel/edgereel/internal/stamp
 	(cd "$work/source" && CGO_ENABLED=0 GOOS=linux GOARCH=$1 GOAMD64=v1 GOARM64=v8.0 GOEXPERIMENT='' GOFLAGS='' GOWORK=off \
-		go build -trimpath -buildvcs=false -ldflags "-s -w -X $stamp.Revision=${commit:0:12}" -o "$2" ./cmd/edgereel)
+		go build -trimpath -buildvcs=false -ldflags "-s -w -X $stamp.Revision=${commit:0:12}" -o "$2/" "${commands[@]}")
 }
 
-# notices prints the licences and notices that must accompany the binary's dependencies.
+# notices prints the licences and notices that must accompany the binaries' dependencies.
 notices() {
 	local module folder file
 	{
 		echo "Go $(go env GOVERSION)	$(go env GOROOT)"
-		(cd "$work/source" && GOOS=linux GOARCH=amd64 CGO_ENABLED=0 GOFLAGS='' GOWORK=off go list -deps -f '{{with .Module}}{{if not .Main}}{{.Path}} {{.Version}}	{{.Dir}}{{end}}{{end}}' ./cmd/edgereel)
+		(cd "$work/source" && GOOS=linux GOARCH=amd64 CGO_ENABLED=0 GOFLAGS='' GOWORK=off go list -deps -f '{{with .Module}}{{if not .Main}}{{.Path}} {{.Version}}	{{.Dir}}{{end}}{{end}}' "${commands[@]}")
 	} | sort -u | while IFS=$'\t' read -r module folder; do
 		for file in "$folder"/*; do
 			case ${file##*/} in
@@ -85,7 +87,7 @@ archive() {
 # package DIR ARCHITECTURE FILE builds a Debian package from an archive's files.
 package() {
 	local root="$work/debian-$2" script size
-	install -D -m 755 "$1/edgereel" "$root/usr/bin/edgereel"
+	install -D -m 755 -t "$root/usr/bin" "$1/edgereel" "$1/edgereel-chaos"
 	install -D -m 644 -t "$root/usr/lib/systemd/system" "$1"/systemd/*
 	install -D -m 644 "$1/LICENSE" "$root/usr/share/doc/edgereel/copyright"
 	install -m 644 "$1/NOTICES" "$root/usr/share/doc/edgereel/"
@@ -106,9 +108,9 @@ package() {
 		Priority: optional
 		Homepage: https://github.com/edgereel/edgereel
 		Description: backend for slot games that survives the loss of a region
-		 Contains the edgereel service, which runs one cluster node, and the
-		 command-line tool for operators, studios and auditors. The manual is in
-		 /usr/share/doc/edgereel/docs.
+		 Contains the edgereel service, which runs one cluster node, the
+		 command-line tool for operators, studios and auditors, and edgereel-chaos
+		 for game days. The manual is in /usr/share/doc/edgereel/docs.
 	CONTROL
 	dpkg-deb --root-owner-group -Zgzip --build "$root" "$3" >/dev/null
 }
@@ -137,8 +139,8 @@ for target; do
 	name=edgereel-$version-linux-$target
 	folder=$work/$name
 	mkdir -p "$folder/systemd" "$folder/image"
-	build "$target" "$folder/edgereel"
-	chmod 755 "$folder/edgereel"
+	build "$target" "$folder"
+	chmod 755 "$folder/edgereel" "$folder/edgereel-chaos"
 	install -m 644 "$work/source/LICENSE" "$work/NOTICES" "$work"/source/deploy/compose*.yaml "$work/source/deploy/games.haproxy.cfg" "$folder/"
 	install -m 644 "$work"/source/deploy/systemd/* "$folder/systemd/"
 	install -m 644 "$work/source/deploy/image/Containerfile" "$folder/image/"

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Writes a CycloneDX SBOM for each archive that deploy/release.sh has put into dist/,
-# and adds it to dist/SHA256SUMS. An SBOM lists the Go modules in the binary.
+# and adds it to dist/SHA256SUMS. An SBOM lists the Go modules in both binaries.
 # Needs micromamba, to install syft.
 #
 #   deploy/sbom.sh VERSION
@@ -17,9 +17,11 @@ for archive in "dist/edgereel-$version-linux-"*.tar.gz; do
 	sbom=$(basename "$archive" .tar.gz).cdx.json
 	tools/conda-run.sh syft=1.44.0 scan "file:$archive" --source-name edgereel --source-version "$version" \
 		--output "cyclonedx-json=dist/$sbom"
-	if ! grep -q 'pkg:golang/github.com/hashicorp/raft@' "dist/$sbom"; then
-		echo "dist/$sbom does not list the modules of the binary" >&2
-		exit 1
-	fi
+	for wanted in pkg:golang/github.com/hashicorp/raft@ '-[a-z0-9]*/edgereel"' '-[a-z0-9]*/edgereel-chaos"'; do
+		if ! grep -q -e "$wanted" "dist/$sbom"; then
+			echo "dist/$sbom does not list the modules of both binaries: nothing matches $wanted" >&2
+			exit 1
+		fi
+	done
 	(cd dist && sed -i "/  $sbom\$/d" SHA256SUMS && sha256sum "$sbom" | tee -a SHA256SUMS)
 done

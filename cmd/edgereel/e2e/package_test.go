@@ -17,7 +17,14 @@ import (
 	"github.com/edgereel/edgereel/testkit/tier"
 )
 
-// packing is a repository with our deploy folder, our docs and a program that is built at once.
+const printsVersion = `package main
+
+import "github.com/edgereel/edgereel/internal/stamp"
+
+func main() { println(stamp.WithCommit(stamp.Release)) }
+`
+
+// packing is a repository with our deploy folder, our docs and programs that are built at once.
 func packing(t *testing.T) (dir string) {
 	t.Helper()
 	for _, name := range []string{"bash", "git", "tar", "diff", "dpkg-deb", "sha256sum"} {
@@ -41,7 +48,8 @@ func packing(t *testing.T) (dir string) {
 	}
 	for name, text := range map[string]string{
 		"LICENSE": string(licence), ".gitignore": "/dist/\n", "go.mod": "module github.com/edgereel/edgereel\n\ngo 1.27\n",
-		"cmd/edgereel/main.go": "package main\n\nfunc main() {}\n", "games/README.md": "# Games\n",
+		"cmd/edgereel/main.go": printsVersion, "cmd/edgereel-chaos/main.go": printsVersion, "games/README.md": "# Games\n",
+		"cmd/edgereel-chaos/README.md": "# Chaos testing\n", "chaos/scenario/FORMAT.md": "# Scenarios\n",
 	} {
 		path := filepath.Join(dir, name)
 		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
@@ -105,7 +113,7 @@ func TestPackages(t *testing.T) {
 		t.Errorf("docs/operate/install.md names %q, want an archive and a package", slices.Sorted(maps.Keys(named)))
 	}
 	files := in(t, filepath.Join(dir, "dist"), "tar", "-tf", "edgereel-"+programRelease+"-linux-amd64.tar.gz")
-	for _, name := range []string{"edgereel", "LICENSE", "NOTICES", "compose.yaml", "compose.backup.yaml", "image/Containerfile", "systemd/edgereel.service", "helm/edgereel/Chart.yaml"} {
+	for _, name := range []string{"edgereel", "edgereel-chaos", "LICENSE", "NOTICES", "compose.yaml", "compose.backup.yaml", "image/Containerfile", "systemd/edgereel.service", "helm/edgereel/Chart.yaml"} {
 		if !strings.Contains(files, "edgereel-"+programRelease+"-linux-amd64/"+name+"\n") {
 			t.Errorf("the archive has no %s:\n%s", name, files)
 		}
@@ -114,7 +122,7 @@ func TestPackages(t *testing.T) {
 	unpacked := t.TempDir()
 	in(t, dir, "dpkg-deb", "--raw-extract", deb, unpacked)
 	for _, name := range []string{
-		"usr/bin/edgereel", "usr/lib/systemd/system/edgereel.service", "usr/share/doc/edgereel/copyright",
+		"usr/bin/edgereel", "usr/bin/edgereel-chaos", "usr/lib/systemd/system/edgereel.service", "usr/share/doc/edgereel/copyright",
 		"usr/lib/systemd/system/edgereel-drill.service", "usr/lib/systemd/system/edgereel-drill.timer",
 		"usr/lib/systemd/system/edgereel-analytics.service",
 	} {
@@ -125,8 +133,21 @@ func TestPackages(t *testing.T) {
 	// Help texts name pages by their paths in the repository.
 	in(t, unpacked, "tar", "-xf", filepath.Join(dir, "dist", "edgereel-"+programRelease+"-linux-amd64.tar.gz"))
 	for _, installed := range []string{"usr/share/doc/edgereel", "edgereel-" + programRelease + "-linux-amd64"} {
-		for _, name := range []string{"docs", "games/README.md", "deploy/prometheus/prometheus.yaml", "deploy/prometheus/edgereel.rules.yaml", "deploy/grafana", "deploy/helm/edgereel"} {
+		for _, name := range []string{
+			"docs", "games/README.md", "cmd/edgereel-chaos/README.md", "chaos/scenario/FORMAT.md",
+			"deploy/prometheus/prometheus.yaml", "deploy/prometheus/edgereel.rules.yaml", "deploy/grafana", "deploy/helm/edgereel",
+		} {
 			in(t, dir, "diff", "-r", name, filepath.Join(unpacked, installed, name))
+		}
+	}
+	// The linker ignores a wrong -X, so only the binaries show whether they were stamped.
+	if want := programRelease + " " + in(t, dir, "git", "rev-parse", "HEAD")[:12] + "\n"; runtime.GOARCH == "amd64" {
+		for _, installed := range []string{"usr/bin", "edgereel-" + programRelease + "-linux-amd64"} {
+			for _, name := range []string{"edgereel", "edgereel-chaos"} {
+				if got := in(t, unpacked, filepath.Join(unpacked, installed, name)); got != want {
+					t.Errorf("%s/%s has the version %q, want %q", installed, name, got, want)
+				}
+			}
 		}
 	}
 	for _, script := range []string{"postinst", "prerm", "postrm"} {

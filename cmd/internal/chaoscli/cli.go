@@ -40,6 +40,7 @@ type commands struct {
 	Check     checkCommand     `cmd:"" help:"Validate scenario files without running them."`
 	Mutants   mutantsCommand   `cmd:"" help:"Build the product with deliberate bugs and check that the simulations detect each one."`
 	Faults    faultsCommand    `cmd:"" help:"List all faults and the runners that support them."`
+	Version   versionCommand   `cmd:"" help:"Print the version."`
 	Guard     guardCommand     `cmd:"" hidden:"" help:"Inject a fault and heal it. Started by the live command."`
 }
 

@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/edgereel/edgereel/internal/stamp"
 )
 
 func call(t *testing.T, args ...string) (code int, out, err string) {
@@ -23,6 +25,7 @@ func TestMain_Looks(t *testing.T) {
 	}{
 		{[]string{"--help"}, 0, "kill-one-region"},
 		{[]string{"run", "--help"}, 0, "Examples"},
+		{[]string{"version"}, 0, "edgereel-chaos " + stamp.Release},
 		{[]string{"scenarios"}, 0, "kill-one-region"},
 		{[]string{"scenarios", "all-down"}, 0, "allow_quorum_loss: true"},
 		{[]string{"scenarios", "nothing"}, 2, "valid names: all-down"},
