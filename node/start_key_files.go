@@ -18,7 +18,7 @@ import (
 func (n *Node) newKeyKeeper(r *replica.Replica) *keyfiles.Keeper {
 	return keyfiles.NewKeeper(keyfiles.Config{
 		Node: n.cfg.Node, Dir: keyfiles.DirOf(n.cfg.Data, r.Shard), Group: r.Group, Journal: r.Journal, Log: n.log.With("shard", r.Shard),
-		FileKeys: min(cmp.Or(n.opts.KeyFileKeys, wallet.MaxKeyFileKeys), wallet.MaxKeyFileKeys),
+		FileKeys: min(cmp.Or(n.opts.KeyFileKeys, keyfiles.DefaultFileKeys(n.ctx)), wallet.MaxKeyFileKeys),
 		Up: func(node string) bool {
 			m, known := n.gossip.Member(node)
 			return known && m.State == membership.StateAlive
@@ -40,6 +40,16 @@ func (n *Node) keyKeeper(r *replica.Replica) *keyfiles.Keeper {
 	found, _ := n.keyKeepers.Load(r)
 	keeper, _ := found.(*keyfiles.Keeper)
 	return keeper
+}
+
+// FindKeys completes a check from the key files of this node's replica of a shard. Like
+// [Node.Group], it is meant for benchmarks.
+func (n *Node) FindKeys(shard uint32, files []wallet.KeyFile, check *wallet.KeyCheck) error {
+	keeper := n.keyKeeper(n.replicas.Get(shard))
+	if keeper == nil {
+		return fmt.Errorf("the replica of shard %d is not open", shard)
+	}
+	return keeper.Find(files, check)
 }
 
 // lacksKeys reports whether payments would have to wait for key files if a replica led its shard.

@@ -179,16 +179,23 @@ func (c *Cluster) Close() error {
 // arbitrary replica, or nil if no node is running. It must not be called concurrently
 // with Stop or Start.
 func (c *Cluster) Group(shard uint32) *consensus.Group {
-	var any *consensus.Group
+	if r := c.leader(shard); r != nil {
+		return r.Group(shard)
+	}
+	return nil
+}
+
+// leader returns the node of [Cluster.Group].
+func (c *Cluster) leader(shard uint32) (found *running) {
 	for _, r := range c.nodes {
 		if r == nil {
 			continue
 		}
-		if any = r.Group(shard); any.Leads() {
-			return any
+		if found = r; r.Group(shard).Leads() {
+			break
 		}
 	}
-	return any
+	return found
 }
 
 // leaderWait is the timeout of awaitLeader.

@@ -95,12 +95,8 @@ func (s *benchClient) rest() {
 // commit commits an operation. Like a real client, it retries an unknown outcome with
 // the same idempotency key.
 func (s *benchClient) commit(ctx context.Context, op wallet.Op) error {
-	task := consensus.Task{Wallet: s.id, Prepare: func(_ context.Context, view func(func(*wallet.Shard))) (_ wallet.Op, res *wallet.Result, err error) {
-		view(func(sh *wallet.Shard) { res, err = sh.DecidedCash(op) })
-		return op, res, err
-	}}
 	for tries := range attempts {
-		_, err := s.cluster.Group(s.shard).Submit(s.attempt(ctx, tries == 0), task)
+		err := s.submit(s.attempt(ctx, tries == 0), op)
 		var refused *wallet.Refusal
 		switch {
 		case err == nil:
@@ -114,6 +110,39 @@ func (s *benchClient) commit(ctx context.Context, op wallet.Op) error {
 		wait.For(ctx, min(time.Duration(tries+1)*time.Millisecond, longestPauseBetween))
 	}
 	return fmt.Errorf("shard %d did not commit the operation: %w", s.shard, s.last)
+}
+
+// errUnchecked means that keys have left memory since an operation's keys were looked up.
+var errUnchecked = &wallet.Refusal{Effect: wallet.NotAppliedRetryable, Code: consensus.CodeUnavailable, Detail: "the look-up of idempotency keys is out of date"}
+
+// submit makes one attempt. Like a leader that serves a payment, it first looks up the operation's
+// idempotency keys. Otherwise a shard with key files refuses every key as expired (PROTOCOL 53).
+func (s *benchClient) submit(ctx context.Context, op wallet.Op) error {
+	leader := s.cluster.leader(s.shard)
+	group := leader.Group(s.shard)
+	var check *wallet.KeyCheck
+	var files []wallet.KeyFile
+	group.View(func(sh *wallet.Shard) { check, files = sh.CheckKeys(op), sh.KeyFiles() })
+	if len(files) > 0 && len(check.Unused) > 0 {
+		if err := leader.FindKeys(s.shard, files, check); err != nil {
+			return fmt.Errorf("look up idempotency keys: %w", err)
+		}
+	}
+	_, err := group.Submit(ctx, consensus.Task{Wallet: s.id, Prepare: func(_ context.Context, view func(func(*wallet.Shard))) (proposed wallet.Op, res *wallet.Result, err error) {
+		proposed = op
+		view(func(sh *wallet.Shard) {
+			if sh.NeedsCheck(op) {
+				if !sh.Covers(check) {
+					err = errUnchecked
+					return
+				}
+				proposed = &wallet.CheckedOp{Op: op, Check: *check}
+			}
+			res, err = sh.WithCheck(check).DecidedCash(op)
+		})
+		return proposed, res, err
+	}})
+	return err
 }
 
 // open opens the client's wallet.

@@ -13,6 +13,8 @@ import (
 	"github.com/edgereel/edgereel/cmd/internal/cli"
 )
 
-func main() {
-	os.Exit(cli.Main(context.Background(), os.Args[1:], os.Stdin, os.Stdout, os.Stderr, cli.WithAnalytics(analyticscmd.Commands{})))
+func main() { run(context.Background()) }
+
+func run(ctx context.Context) {
+	os.Exit(cli.Main(ctx, os.Args[1:], os.Stdin, os.Stdout, os.Stderr, cli.WithAnalytics(analyticscmd.Commands{})))
 }
