@@ -31,7 +31,7 @@ func (n *Node) secretFiles() []identity.File {
 		neededFile("keys.seeds", keys.Seeds, func(path string) (*seeds.Ring, error) { return seeds.LoadRing(path, nil) }),
 		neededFile("keys.tokens", keys.Tokens, seeds.LoadTokens),
 		neededFile("keys.directory", keys.Directory, n.loadSameDirectory),
-		neededFile("keys.authority", keys.Authority, secretfile.Read),
+		neededFile("keys.authority", keys.Authority, secretfile.ReadText),
 	))
 }
 

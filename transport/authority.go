@@ -20,6 +20,7 @@ import (
 
 	"github.com/edgereel/edgereel/internal/durable"
 	"github.com/edgereel/edgereel/internal/secretfile"
+	"github.com/edgereel/edgereel/internal/textfile"
 )
 
 // File names in a certificate directory.
@@ -116,11 +117,11 @@ func (a *Authority) SaveLike(dir, like string) error {
 
 // LoadAuthority loads a CA from the files that [Authority.Save] wrote into dir.
 func LoadAuthority(dir string) (*Authority, error) {
-	certPEM, err := os.ReadFile(filepath.Join(dir, CAFile))
+	certPEM, err := textfile.ReadUnchecked(filepath.Join(dir, CAFile))
 	if err != nil {
 		return nil, fmt.Errorf("load CA: %w", err)
 	}
-	keyPEM, err := secretfile.Read(filepath.Join(dir, CAKeyFile))
+	keyPEM, err := secretfile.ReadText(filepath.Join(dir, CAKeyFile))
 	if err != nil {
 		return nil, fmt.Errorf("load CA: %w", err)
 	}

@@ -9,11 +9,11 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"time"
 
 	"github.com/edgereel/edgereel/internal/secretfile"
+	"github.com/edgereel/edgereel/internal/textfile"
 )
 
 // Credentials holds the certificate and key of a process, and the CAs that it trusts.
@@ -70,9 +70,9 @@ func (cfg LoadConfig) Read() (*Issued, error) {
 	paths := cfg.paths()
 	var contents [3][]byte
 	for i, name := range [3]string{CAFile, CertFile, KeyFile} {
-		read := os.ReadFile
+		read := textfile.ReadUnchecked
 		if name == KeyFile {
-			read = secretfile.Read
+			read = secretfile.ReadText
 		}
 		data, err := read(paths[i])
 		if errors.Is(err, fs.ErrNotExist) {

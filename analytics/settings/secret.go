@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/edgereel/edgereel/internal/textfile"
 )
 
 // Secret is a setting that is written as {file: PATH}, as {env: NAME}, or as the value itself.
@@ -52,7 +54,11 @@ func (s *Secret) Read() (string, error) {
 	case s.Env != "":
 		value, source = os.Getenv(s.Env), "$"+s.Env
 	}
-	if value = strings.TrimSpace(strings.TrimPrefix(value, "\ufeff")); value == "" {
+	text, err := textfile.Read(strings.NewReader(value)) // a variable may have been filled from a file
+	if err != nil {
+		return "", fmt.Errorf("%s: %w", source, err)
+	}
+	if value = strings.TrimSpace(string(text)); value == "" {
 		return "", errors.New(source + " is empty")
 	}
 	return value, nil

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -16,6 +15,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/edgereel/edgereel/internal/textfile"
 	"github.com/edgereel/edgereel/internal/timetext"
 	"github.com/edgereel/edgereel/internal/yamledit"
 	"github.com/edgereel/edgereel/storage/objectstore"
@@ -100,7 +100,7 @@ type Webhook struct {
 
 // Load reads a file, fills in defaults and resolves paths against the file's directory.
 func Load(path string) (*File, error) {
-	text, err := os.ReadFile(path)
+	text, err := textfile.ReadFile(path)
 	if err != nil {
 		return nil, err
 	}

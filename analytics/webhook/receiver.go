@@ -12,7 +12,6 @@ import (
 	"net"
 	"net/http"
 	"net/url"
-	"os"
 	"strconv"
 	"strings"
 	"time"
@@ -23,6 +22,7 @@ import (
 	"github.com/edgereel/edgereel/analytics"
 	"github.com/edgereel/edgereel/analytics/settings"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/internal/textfile"
 )
 
 const (
@@ -52,7 +52,7 @@ func newReceiver(cfg settings.Webhook) (*receiver, error) {
 	}
 	transport := &http.Transport{Proxy: http.ProxyFromEnvironment, ForceAttemptHTTP2: true, MaxIdleConnsPerHost: 64, IdleConnTimeout: time.Minute}
 	if cfg.CAFile != "" {
-		text, err := os.ReadFile(cfg.CAFile)
+		text, err := textfile.ReadUnchecked(cfg.CAFile)
 		if err != nil {
 			return nil, fmt.Errorf("ca_file: %w", err)
 		}

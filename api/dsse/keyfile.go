@@ -12,6 +12,8 @@ import (
 	"io/fs"
 	"os"
 	"runtime"
+
+	"github.com/edgereel/edgereel/internal/textfile"
 )
 
 // KeyID returns the ID of a public key: the first 16 hexadecimal digits of the SHA-256
@@ -116,6 +118,9 @@ func readBlock(path, want string) ([]byte, fs.FileMode, error) {
 	text, err := io.ReadAll(io.LimitReader(f, maxKeyFile))
 	if err != nil {
 		return nil, 0, fmt.Errorf("read key file: %w", err)
+	}
+	if text, err = textfile.Decode(text); err != nil {
+		return nil, 0, fmt.Errorf("%w: %s: %w", ErrKeyFile, path, err)
 	}
 	block, _ := pem.Decode(text)
 	switch {

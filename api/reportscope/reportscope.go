@@ -53,11 +53,11 @@ func From(header *connect.Header, secret string) (Scope, error) {
 
 // ReadSecret reads the shared secret from a private file.
 func ReadSecret(path string) (string, error) {
-	content, err := secretfile.Read(path)
+	content, err := secretfile.ReadText(path)
 	if err != nil {
 		return "", fmt.Errorf("read the report secret: %w", err)
 	}
-	secret := strings.TrimSpace(strings.TrimPrefix(string(content), "\ufeff"))
+	secret := strings.TrimSpace(string(content))
 	if err := CheckSecret(secret); err != nil {
 		return "", fmt.Errorf("%s: %w", path, err)
 	}

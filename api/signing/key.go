@@ -11,6 +11,8 @@ import (
 	"fmt"
 
 	"github.com/go-jose/go-jose/v4"
+
+	"github.com/edgereel/edgereel/internal/textfile"
 )
 
 const generateHint = "create one with `openssl genpkey -algorithm ed25519`"
@@ -58,14 +60,17 @@ func ParsePrivateKey(text []byte) (ed25519.PrivateKey, error) {
 
 // parseKey returns an ed25519.PublicKey or an ed25519.PrivateKey.
 func parseKey(text []byte) (key any, err error) {
-	text = bytes.TrimSpace(bytes.TrimPrefix(text, []byte("\xef\xbb\xbf")))
+	if text, err = textfile.Decode(text); err != nil {
+		return nil, err
+	}
+	text = bytes.TrimSpace(text)
 	switch block, rest := pem.Decode(text); {
 	case bytes.HasPrefix(text, []byte("{")):
 		var jwk jose.JSONWebKey
 		err = jwk.UnmarshalJSON(text)
 		key = jwk.Key
 	case block == nil:
-		return nil, errors.New("the key is neither PEM nor a JWK in UTF-8: " + generateHint)
+		return nil, errors.New("the key is neither PEM nor a JWK: " + generateHint)
 	case bytes.Contains(rest, []byte("-----BEGIN")):
 		return nil, errors.New("there are several PEM blocks: pass each key separately")
 	case block.Type == "PUBLIC KEY":

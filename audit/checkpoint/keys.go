@@ -4,8 +4,11 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"golang.org/x/mod/sumdb/note"
+
+	"github.com/edgereel/edgereel/internal/textfile"
 )
 
 // Keys lists verifier keys in the format of c2sp.org/signed-note.
@@ -13,10 +16,14 @@ type Keys []string
 
 // ParseKeys reads one key from each line. It skips empty lines and those that start with #.
 func ParseKeys(text []byte) (keys Keys, err error) {
-	for line := range strings.Lines(strings.TrimPrefix(string(text), "\ufeff")) {
-		if line = strings.TrimSpace(line); line != "" && line[0] != '#' {
-			keys = append(keys, line)
+	for i, line := range strings.Split(string(text), "\n") {
+		if line = strings.TrimSpace(line); line == "" || line[0] == '#' {
+			continue
 		}
+		if !utf8.ValidString(line) {
+			return nil, fmt.Errorf("line %d: %w", i+1, textfile.ErrNotUTF8)
+		}
+		keys = append(keys, line)
 	}
 	_, err = keys.verifiers()
 	return keys, err

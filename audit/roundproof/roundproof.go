@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 
 	"golang.org/x/mod/sumdb/tlog"
 
@@ -26,6 +27,9 @@ const (
 
 // leafVersion is the version of the leaves that this schema covers.
 const leafVersion = 1
+
+// ErrUnreadable means that nothing was checked, so it says nothing about the round.
+var ErrUnreadable = errors.New("the file is not a proof that can be read")
 
 // File is the proof of one round.
 type File struct {
@@ -78,13 +82,18 @@ func parse(text []byte) (*File, error) {
 	d, f := json.NewDecoder(bytes.NewReader(text)), &File{}
 	d.DisallowUnknownFields()
 	if err := d.Decode(f); err != nil {
-		return nil, fmt.Errorf("the file is not a proof: %w", err)
+		return nil, fmt.Errorf("%w: %w; export it again", ErrUnreadable, err)
 	}
 	if _, err := d.Token(); !errors.Is(err, io.EOF) {
-		return nil, errors.New("the file has more than one JSON value")
+		return nil, fmt.Errorf("%w: it has more than one JSON value", ErrUnreadable)
 	}
 	if f.Kind != Kind || f.Schema != Schema {
-		return nil, fmt.Errorf("the file is of kind %.40q and schema %d, but this binary reads %q of schema %d", f.Kind, f.Schema, Kind, Schema)
+		return nil, fmt.Errorf("%w: it is of kind %.40q and schema %d, but this binary reads %q of schema %d", ErrUnreadable, f.Kind, f.Schema, Kind, Schema)
+	}
+	// The dash before a signature is the only character of a proof that is not ASCII.
+	if _, signatures, _ := strings.Cut(f.Checkpoint, "\n\n"); signatures != "" && !strings.HasPrefix(signatures, "— ") {
+		return nil, fmt.Errorf("%w: the dash (—) before the checkpoint's signature has changed, probably with the file's encoding; "+
+			"put it back, or save the proof again as UTF-8", ErrUnreadable)
 	}
 	return f, nil
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/edgereel/edgereel/audit/checkpoint"
 	"github.com/edgereel/edgereel/internal/durable"
+	"github.com/edgereel/edgereel/internal/textfile"
 )
 
 // KeysFile is the file in the directory that lists the pinned keys.
@@ -49,7 +50,7 @@ func openStore(dir string) (s *store, err error) {
 		return nil, err //nolint:wrapcheck // it names the directory
 	}
 	s = &store{dir: dir, byShard: map[uint32][]signed{}}
-	if s.keyText, err = os.ReadFile(s.path(KeysFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if s.keyText, err = textfile.ReadUnchecked(s.path(KeysFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err //nolint:wrapcheck // it names the file
 	}
 	if s.keys, err = checkpoint.ParseKeys(s.keyText); err != nil {
@@ -67,12 +68,12 @@ func openStore(dir string) (s *store, err error) {
 func (s *store) path(name string) string { return filepath.Join(s.dir, name) }
 
 func (s *store) load(name string) error {
-	text, err := os.ReadFile(s.path(name))
+	text, err := textfile.ReadFile(s.path(name))
 	if err != nil {
 		return err //nolint:wrapcheck // it names the file
 	}
-	// Windows adds carriage returns and a byte order mark, and jq -r adds a line.
-	note := strings.TrimRight(strings.ReplaceAll(strings.TrimPrefix(string(text), "\ufeff"), "\r\n", "\n"), "\n") + "\n"
+	// Windows adds carriage returns, and jq -r adds a line.
+	note := strings.TrimRight(strings.ReplaceAll(string(text), "\r\n", "\n"), "\n") + "\n"
 	c, err := checkpoint.Open(note, s.keys)
 	if err != nil {
 		return fmt.Errorf("%s: %w; put back an intact copy of it and of %s, or move it away", s.path(name), err, KeysFile)

@@ -6,13 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"slices"
 	"strings"
 	"time"
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/edgereel/edgereel/internal/textfile"
 	"github.com/edgereel/edgereel/internal/timetext"
 )
 
@@ -100,7 +100,7 @@ func known(n *yaml.Node, keys ...string) error {
 
 // Read reads and checks a file.
 func Read(path string) (*Scenario, error) {
-	b, err := os.ReadFile(path)
+	b, err := textfile.ReadFile(path)
 	if err != nil {
 		return nil, fmt.Errorf("read scenario: %w", err)
 	}
@@ -111,7 +111,7 @@ func Read(path string) (*Scenario, error) {
 // that have no effect, because earlier builds ran such scenarios and their results
 // must stay readable. The run's verdict reports these faults; see [Scenario.Idle].
 func ReadPlayed(path string) (*Scenario, error) {
-	b, err := os.ReadFile(path)
+	b, err := textfile.ReadFile(path)
 	if err != nil {
 		return nil, fmt.Errorf("read scenario: %w", err)
 	}

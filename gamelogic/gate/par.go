@@ -1,19 +1,19 @@
 package gate
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"math/big"
 	"reflect"
 	"slices"
 	"strconv"
 	"strings"
 
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
-
 	"github.com/edgereel/edgereel/gamelogic/internal/strictjson"
+	"github.com/edgereel/edgereel/internal/textfile"
 )
 
 // PARVersion is the version of the sheet's format.
@@ -90,10 +90,10 @@ type PARRange struct {
 	RTPShare    string `json:"rtp_share"`
 }
 
-// ParsePAR parses a PAR sheet strictly. The encoding is UTF-8 unless a byte-order mark
-// indicates otherwise. Errors include the location of the problem.
+// ParsePAR parses a PAR sheet strictly. Errors include the location of the problem.
 func ParsePAR(b []byte) (*PAR, error) {
-	b, _, err := transform.Bytes(unicode.BOMOverride(transform.Nop), b)
+	// Stored releases may have sheets with damaged characters, so only the commands refuse those.
+	b, err := io.ReadAll(textfile.NewReader(bytes.NewReader(b)))
 	if err != nil {
 		return nil, fmt.Errorf("invalid text encoding: %w", err)
 	}

@@ -18,6 +18,7 @@ import (
 
 	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/internal/durable"
+	"github.com/edgereel/edgereel/internal/textfile"
 )
 
 // ImportError describes invalid content and its location.
@@ -170,7 +171,7 @@ func readEngineIndex(content fs.FS) (*engineIndex, error) {
 	const name = "index.json"
 	raw, err := fs.ReadFile(content, name)
 	if err == nil {
-		raw, err = io.ReadAll(decoded(bytes.NewReader(raw)))
+		raw, err = textfile.Read(bytes.NewReader(raw))
 	}
 	if err != nil {
 		return nil, wrong(name, 0, "cannot be read: %w", err)
@@ -251,13 +252,16 @@ func readWeights(content fs.FS, name string) ([]entry, error) {
 	var rows []entry
 	var total uint64
 	seen := map[uint64]int{}
-	lines := bufio.NewScanner(decoded(f))
+	lines := bufio.NewScanner(textfile.NewReader(f))
 	lines.Split(anyLine)
 	var form sheet
 	for n := 1; lines.Scan(); n++ {
 		var v [3]uint64
 		cells, ok := form.row(lines.Text())
+		unreadable := textfile.CheckLine(lines.Bytes())
 		switch {
+		case unreadable != nil && (len(cells) > 0 || !errors.Is(unreadable, textfile.ErrNotUTF8)): // a title may have any accents
+			return nil, wrong(name, n, "%w", unreadable)
 		case !ok:
 			return nil, wrong(name, n, "has %d cells instead of id, weight and payout", len(cells))
 		case len(cells) == 0:
@@ -298,13 +302,13 @@ func openBooks(f io.Reader) (text io.Reader, done func(), err error) {
 	in := bufio.NewReader(f)
 	const magic, skippable = "\x28\xb5\x2f\xfd", "\x2a\x4d\x18" // pzstd starts with a skippable frame
 	if head, err := in.Peek(len(magic)); err != nil || string(head) != magic && string(head[1:]) != skippable {
-		return decoded(in), func() {}, nil //nolint:nilerr // too short to be compressed; the next read reports any error
+		return textfile.NewReader(in), func() {}, nil //nolint:nilerr // too short to be compressed; the next read reports any error
 	}
 	unzip, err := zstd.NewReader(in, zstd.WithDecoderConcurrency(1))
 	if err != nil {
 		return nil, nil, err
 	}
-	return decoded(unzip), unzip.Close, nil
+	return textfile.NewReader(unzip), unzip.Close, nil
 }
 
 // unreadableBooks explains why a books file could not be read from a line on.
@@ -346,6 +350,9 @@ func readBooks(w *writer, cfg ImportConfig, mode string, x engineMode, rows []en
 		}
 		if len(bytes.TrimSpace(lines.Bytes())) == 0 {
 			continue
+		}
+		if err := textfile.CheckLine(lines.Bytes()); err != nil {
+			return wrong(x.Events, n, "%w", err)
 		}
 		book, err := parseBook(lines.Bytes())
 		if err != nil {

@@ -10,16 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-
-	unicodetext "golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
 )
-
-// decoded returns a reader that converts r to UTF-8 without a byte-order mark (BOM).
-// The input may be UTF-8 with an optional BOM, or UTF-16 with a BOM.
-func decoded(r io.Reader) io.Reader {
-	return transform.NewReader(r, unicodetext.BOMOverride(transform.Nop))
-}
 
 // sheet parses the rows of a lookup table: ID, weight and payout. It tolerates what
 // spreadsheet exports add, such as other separators, quoted cells, empty rows and

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 
 	"github.com/edgereel/edgereel/games/par"
+	"github.com/edgereel/edgereel/internal/textfile"
 )
 
 func main() {
@@ -33,7 +34,7 @@ func run(pattern string) error {
 }
 
 func write(path string) error {
-	b, err := os.ReadFile(path)
+	b, err := textfile.ReadFile(path)
 	if err != nil {
 		return fmt.Errorf("read the design: %w", err)
 	}

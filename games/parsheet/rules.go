@@ -6,13 +6,13 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
 	"text/template"
 
 	"github.com/edgereel/edgereel/games/par"
+	"github.com/edgereel/edgereel/internal/textfile"
 )
 
 // payDesign is the part of a design of any kind that determines its pay table.
@@ -32,7 +32,7 @@ type payDesign struct {
 // rulesOf returns a game's rules.json. The pay table comes from design.json, and so does each
 // prize, multiplier and number of spins in the texts, which are a template over the design.
 func rulesOf(dir string) ([]byte, error) {
-	text, err := os.ReadFile(filepath.Join(dir, "design.json"))
+	text, err := textfile.ReadFile(filepath.Join(dir, "design.json"))
 	if err != nil {
 		return nil, err
 	}

@@ -34,7 +34,7 @@ func (a Age) slot(wrapped string, place func(string) string) slot {
 }
 
 func (a Age) identities() ([]age.Identity, error) {
-	text, err := readPrivate(a.Identity)
+	text, err := readText(a.Identity, readPrivate)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, errors.New("the identity is missing: put it back")
 	}

@@ -7,8 +7,11 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
+
+	"github.com/edgereel/edgereel/internal/textfile"
 )
 
 const (
@@ -46,11 +49,17 @@ func (s slot) provider() Provider {
 
 // isWrapped looks for the marker instead of parsing JSON, so that a truncated file is
 // not mistaken for plaintext.
-func isWrapped(text []byte) bool { return bytes.Contains(text, []byte(`"edgereel_wrapped"`)) }
+func isWrapped(raw []byte) bool {
+	text, _ := io.ReadAll(textfile.NewReader(bytes.NewReader(raw))) // a damaged file must not pass for plaintext
+	return bytes.Contains(text, []byte(`"edgereel_wrapped"`))
+}
 
-func decode(path string, text []byte) (*envelope, error) {
+func decode(path string, raw []byte) (*envelope, error) {
 	e := &envelope{path: path}
-	err := json.Unmarshal(text, e)
+	text, err := textfile.Decode(raw)
+	if err == nil {
+		err = json.Unmarshal(text, e)
+	}
 	if e.Version > version {
 		return nil, fmt.Errorf("%s is wrapped in version %d, this build reads version %d: run `edgereel node wrap --plain` with the newer program", path, e.Version, version)
 	}

@@ -17,6 +17,8 @@ import (
 	"io"
 	"io/fs"
 	"os"
+
+	"github.com/edgereel/edgereel/internal/textfile"
 )
 
 // Read returns the contents of a file, unwrapping it if necessary. The error is
@@ -39,6 +41,21 @@ func Read(path string) ([]byte, error) {
 		use.tell()
 	}
 	return secret, err
+}
+
+// ReadText is like [Read] for a file that holds text, such as PEM or JSON.
+func ReadText(path string) ([]byte, error) { return readText(path, Read) }
+
+func readText(path string, read func(string) ([]byte, error)) ([]byte, error) {
+	raw, err := read(path)
+	if err != nil {
+		return nil, err
+	}
+	text, err := textfile.Decode(raw)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	return text, nil
 }
 
 // readPrivate checks a file's permissions and returns its raw contents.

@@ -12,10 +12,10 @@ import (
 	"net"
 	"net/http"
 	"net/url"
-	"os"
 	"strings"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/textfile"
 	"github.com/edgereel/edgereel/internal/timetext"
 )
 
@@ -113,7 +113,7 @@ func (t Transit) attempt(ctx context.Context, verb string, data transitData) (no
 		return none, err
 	}
 	defer wire.CloseIdleConnections() // also aborts an abandoned handshake
-	text, err := readPrivate(t.TokenFile)
+	text, err := readText(t.TokenFile, readPrivate)
 	if err != nil {
 		return none, fmt.Errorf("put a token into the token file, readable only by this user: %w", err)
 	}
@@ -176,7 +176,7 @@ func (t Transit) wire() (*http.Transport, error) {
 	}
 	roots := x509.NewCertPool()
 	if t.CAFile != "" {
-		text, err := os.ReadFile(t.CAFile)
+		text, err := textfile.ReadUnchecked(t.CAFile)
 		if err != nil {
 			return nil, fmt.Errorf("put the server's CA certificate into the CA file: %w", err)
 		}

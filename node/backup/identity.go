@@ -9,10 +9,9 @@ import (
 	"strings"
 
 	"filippo.io/age"
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
 
 	"github.com/edgereel/edgereel/internal/durable"
+	"github.com/edgereel/edgereel/internal/textfile"
 )
 
 // NewIdentity writes a private key to a new file and returns its public key.
@@ -35,13 +34,9 @@ func NewIdentity(path string) (recipient string, err error) {
 	return identity.Recipient().String(), nil
 }
 
-// ReadIdentities reads a file of age private keys, in UTF-8 or in UTF-16 with a byte order
-// mark. It ignores white space around each line.
+// ReadIdentities reads a file of age private keys. It ignores white space around each line.
 func ReadIdentities(path string) ([]age.Identity, error) {
-	text, err := os.ReadFile(path)
-	if err == nil {
-		text, _, err = transform.Bytes(unicode.BOMOverride(transform.Nop), text)
-	}
+	text, err := textfile.ReadUnchecked(path)
 	if err != nil {
 		return nil, fmt.Errorf("read the backup key: %w", err)
 	}
@@ -51,7 +46,7 @@ func ReadIdentities(path string) ([]age.Identity, error) {
 	}
 	identities, err := age.ParseIdentities(strings.NewReader(strings.Join(lines, "\n")))
 	if err != nil { // the parser's message could quote a secret
-		return nil, fmt.Errorf("%s is not an age private key: use a UTF-8 file with an intact line that begins with AGE-SECRET-KEY-", path)
+		return nil, fmt.Errorf("%s is not an age private key: use a file with an intact line that begins with AGE-SECRET-KEY-", path)
 	}
 	return identities, nil
 }

@@ -13,6 +13,7 @@ import (
 
 	yamlv3 "go.yaml.in/yaml/v3"
 
+	"github.com/edgereel/edgereel/internal/textfile"
 	"github.com/edgereel/edgereel/storage"
 )
 
@@ -76,7 +77,7 @@ func (c *Config) join(shards []uint32, registry bool) error {
 // withJoins reads a configuration file and returns its YAML with "join: true" added
 // wherever the given Config has Join set.
 func withJoins(path string, c Config) ([]byte, error) {
-	text, err := os.ReadFile(path)
+	text, err := textfile.ReadFile(path)
 	if err != nil {
 		return nil, fmt.Errorf("read configuration: %w", err)
 	}

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"bytes"
 	"crypto/sha256"
 	"errors"
 	"fmt"
@@ -22,6 +23,7 @@ import (
 	"github.com/knadh/koanf/v2"
 	yamlv3 "go.yaml.in/yaml/v3"
 
+	"github.com/edgereel/edgereel/internal/textfile"
 	"github.com/edgereel/edgereel/internal/yamledit"
 	"github.com/edgereel/edgereel/storage"
 )
@@ -84,12 +86,16 @@ func Read(path string) (Config, error) {
 
 // read copies the file and the variables that it uses to sources.
 func read(path string, environ []string, sources io.Writer) (Config, error) {
-	text, err := os.ReadFile(path)
+	saved, err := os.ReadFile(path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return Config{}, problem("--config", "there is no such file; pass the path of the node's configuration file")
 	case err != nil:
 		return Config{}, problem("--config", "cannot be read: %v", err)
+	}
+	text, err := textfile.Read(bytes.NewReader(saved))
+	if err != nil {
+		return Config{}, problem("", "%v", err)
 	}
 	absolute, err := filepath.Abs(path)
 	if err != nil {
@@ -112,7 +118,7 @@ func read(path string, environ []string, sources io.Writer) (Config, error) {
 		return Config{}, problem("", "read the environment: %v", err)
 	}
 	slices.Sort(overlay.used)
-	fmt.Fprintf(sources, "%s%s", text, strings.Join(overlay.used, ""))
+	fmt.Fprintf(sources, "%s%s", saved, strings.Join(overlay.used, ""))
 	c, err := decode(k)
 	if err := errors.Join(append(overlay.problems, err)...); err != nil {
 		return Config{}, err

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"golang.org/x/text/encoding"
-	"golang.org/x/text/encoding/charmap"
 	"golang.org/x/text/encoding/unicode"
 
 	"github.com/edgereel/edgereel/internal/csvtext"
@@ -130,7 +129,7 @@ func (c *casino) export(rows []bookRow, columns []spelling) string {
 	for _, i := range c.random.Perm(len(rows)) {
 		lines = append(lines, line(func(s spelling) string { return s.cells(rows[i]) }))
 	}
-	saved := oneOf[encoding.Encoding](c.random, unicode.UTF8, unicode.UTF8BOM, charmap.Windows1252, unicode.UTF16(unicode.LittleEndian, unicode.UseBOM))
+	saved := oneOf[encoding.Encoding](c.random, unicode.UTF8, unicode.UTF8BOM, unicode.UTF16(unicode.LittleEndian, unicode.UseBOM))
 	text, err := saved.NewEncoder().String(strings.Join(lines, end) + oneOf(c.random, "", end, end+"Total"+separator+"12"))
 	if err != nil {
 		c.t.Fatal(err)

@@ -8,7 +8,6 @@ import (
 	"log/slog"
 	"maps"
 	"net/http"
-	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -107,12 +106,12 @@ func (s *Set) Close() error {
 }
 
 func (s *Set) open(cfg config.SeamlessWallet) (*Link, error) {
-	key, err := os.ReadFile(cfg.KeyFile)
+	key, err := pam.ReadKey(cfg.KeyFile)
 	if err != nil {
 		return nil, fmt.Errorf("read key_file: %w", err)
 	}
 	client, err := pam.NewClient(pam.Config{
-		URL: cfg.URL, Key: pam.KeyOf(key), Provider: strings.TrimSpace(cfg.Provider), CAFile: cfg.CAFile, Timeout: cfg.Timeout(), Transport: s.Transport,
+		URL: cfg.URL, Key: key, Provider: strings.TrimSpace(cfg.Provider), CAFile: cfg.CAFile, Timeout: cfg.Timeout(), Transport: s.Transport,
 	})
 	if err != nil {
 		return nil, err

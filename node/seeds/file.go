@@ -34,7 +34,7 @@ const (
 
 // readSecret decodes a JSON key file. It rejects a file that other users can read.
 func readSecret(path string, form any) error {
-	text, err := secretfile.Read(path)
+	text, err := secretfile.ReadText(path)
 	if err != nil {
 		return fmt.Errorf("read key file: %w", err)
 	}

@@ -4,29 +4,20 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"io"
-	"os"
 	"slices"
-
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
 
 	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/gamelogic/gate"
+	"github.com/edgereel/edgereel/internal/textfile"
 )
 
-// Load returns a valid rules file as UTF-8. The file may have a byte order mark, or be UTF-16.
+// Load returns a valid rules file as UTF-8.
 func Load(path string, manifest *gamelogic.Manifest) ([]byte, error) {
-	file, err := os.Open(path)
+	text, err := textfile.ReadFile(path)
 	if err != nil {
 		return nil, err
 	}
-	defer func() { _ = file.Close() }() // nothing was written
-	text, err := io.ReadAll(io.LimitReader(transform.NewReader(file, unicode.BOMOverride(transform.Nop)), MaxBytes+1))
-	if err == nil {
-		err = Check(text, manifest)
-	}
-	if err != nil {
+	if err := Check(text, manifest); err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	return text, nil
@@ -42,7 +33,7 @@ func AddToSheet(sheet, rules []byte) ([]byte, error) {
 	if len(parsed.Rules) > 0 {
 		return nil, errors.New(`the PAR sheet already has the key "rules"`)
 	}
-	if sheet, _, err = transform.Bytes(unicode.BOMOverride(transform.Nop), sheet); err != nil {
+	if sheet, err = textfile.Decode(sheet); err != nil {
 		return nil, err
 	}
 	members := bytes.TrimSpace(bytes.TrimSuffix(bytes.TrimSpace(sheet), []byte("}")))

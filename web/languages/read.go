@@ -7,10 +7,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"unicode/utf8"
 
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
+	"github.com/edgereel/edgereel/internal/textfile"
 )
 
 const (
@@ -33,14 +31,13 @@ func Compact(r io.Reader) ([]byte, error) {
 }
 
 func readObject(r io.Reader) (members map[string]any, err error) {
-	text, err := io.ReadAll(io.LimitReader(transform.NewReader(r, unicode.BOMOverride(transform.Nop)), maxSavedBytes+1))
+	limited := &io.LimitedReader{R: r, N: maxSavedBytes + 1}
+	text, err := textfile.Read(limited)
 	switch {
+	case limited.N == 0:
+		return nil, errTooLarge
 	case err != nil:
 		return nil, err
-	case len(text) > maxSavedBytes:
-		return nil, errTooLarge
-	case !utf8.Valid(text) || bytes.IndexByte(text, 0) >= 0:
-		return nil, errors.New("the file is neither UTF-8 nor UTF-16 with a byte order mark: save it as UTF-8")
 	}
 	err = json.Unmarshal(text, &members)
 	if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {

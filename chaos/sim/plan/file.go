@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/chaos/faults/faultcatalog"
+	"github.com/edgereel/edgereel/internal/textfile"
 	"github.com/edgereel/edgereel/internal/timetext"
 )
 
@@ -35,7 +36,7 @@ func (f *File) Duration() time.Duration {
 // Read reads a plan file. It rejects unknown keys, invalid values and faults that the
 // plan's stack does not support.
 func Read(path string) (*File, error) {
-	b, err := os.ReadFile(path)
+	b, err := textfile.ReadFile(path)
 	if err != nil {
 		return nil, fmt.Errorf("read the plan: %w", err)
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/analytics/settings"
+	"github.com/edgereel/edgereel/internal/textfile"
 )
 
 const shutdownTimeout = 5 * time.Second
@@ -25,7 +26,12 @@ func (in *instance) serve(ctx context.Context, setting, address string, files se
 	if files.CertFile != "" {
 		// Each handshake reads the files, so that a renewed certificate needs no restart.
 		load := func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
-			pair, err := tls.LoadX509KeyPair(files.CertFile, files.KeyFile)
+			cert, certErr := textfile.ReadUnchecked(files.CertFile)
+			key, keyErr := textfile.ReadUnchecked(files.KeyFile)
+			if err := errors.Join(certErr, keyErr); err != nil {
+				return nil, err
+			}
+			pair, err := tls.X509KeyPair(cert, key)
 			return &pair, err
 		}
 		if _, err := load(nil); err != nil {

@@ -16,6 +16,7 @@ import (
 	"github.com/edgereel/edgereel/chaos/experiment/outside"
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
 	"github.com/edgereel/edgereel/internal/termtext"
+	"github.com/edgereel/edgereel/internal/textfile"
 )
 
 // maxStake keeps the amounts of a dry run from overflowing.
@@ -126,7 +127,7 @@ func (c *liveCommand) existing(std *streams) (experiment.Existing, error) {
 	if e.Roots, err = file.Roots(); err != nil {
 		return e, err
 	}
-	token, err := os.ReadFile(c.Token)
+	token, err := textfile.ReadFile(c.Token)
 	if err != nil {
 		return e, fmt.Errorf("read the token: %w", err)
 	}

@@ -6,13 +6,13 @@ import (
 	"fmt"
 	"io/fs"
 	"math/rand/v2"
-	"os"
 	"path/filepath"
 	"strings"
 	"time"
 
 	"github.com/edgereel/edgereel/chaos/experiment"
 	"github.com/edgereel/edgereel/chaos/scenario"
+	"github.com/edgereel/edgereel/internal/textfile"
 )
 
 // prepared is a valid scenario to which --shards and --times have been applied.
@@ -82,7 +82,7 @@ func readScenario(name string) (*scenario.Scenario, []byte, error) {
 	if !strings.ContainsAny(name, "./\\") {
 		return scenario.Ready(name)
 	}
-	text, err := os.ReadFile(name)
+	text, err := textfile.ReadFile(name)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil, fmt.Errorf("no scenario file %s; `edgereel-chaos scenarios` lists the built-in scenarios", name)
 	}

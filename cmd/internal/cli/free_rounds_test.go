@@ -13,7 +13,7 @@ func TestReadPlayerList(t *testing.T) {
 	for text, want := range map[string]string{
 		"\ufeffanna\r\n\r\n# spring\r\n #7 \r\nanna": "anna,#7",
 		"\xff\xfea\x00\r\x00\n\x00b\x00":             "a,b",
-		"anna\nj\xfcrgen":                            "line 2 is not UTF-8: save the file in that encoding",
+		"anna\nj\xfcrgen":                            "line 2: the text is not UTF-8: save the file as UTF-8",
 		strings.Repeat("anna,", 30):                  "line 1 has more than 128 bytes: put one player id on each line",
 		"#\n":                                        "the list has no players",
 	} {

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -18,6 +19,7 @@ import (
 	"github.com/edgereel/edgereel/cmd/internal/admin"
 	"github.com/edgereel/edgereel/gamelogic/record"
 	"github.com/edgereel/edgereel/gamelogic/table"
+	"github.com/edgereel/edgereel/internal/textfile"
 )
 
 // ledgerGroup is `edgereel ledger`.
@@ -170,12 +172,11 @@ func readHistory(path string) ([]history.Record, error) {
 	if path == "" {
 		return nil, nil
 	}
-	file, err := os.Open(path)
+	text, err := textfile.ReadFile(path)
 	if err != nil {
 		return nil, err
 	}
-	defer func() { _ = file.Close() }() // the file was only read
-	records, err := history.Read(file)
+	records, err := history.Read(bytes.NewReader(text))
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}

@@ -25,6 +25,7 @@ import (
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
 	"github.com/edgereel/edgereel/internal/durable"
+	"github.com/edgereel/edgereel/internal/textfile"
 	"github.com/edgereel/edgereel/internal/wait"
 )
 
@@ -201,11 +202,11 @@ func (c *ledgerFollow) saveCursors(cursors map[uint32]*edgereelv1.Cursor) error 
 // loadCursors reads the cursor file, which has one line for each shard.
 func (c *ledgerFollow) loadCursors() (map[uint32]*edgereelv1.Cursor, error) {
 	cursors := map[uint32]*edgereelv1.Cursor{}
-	text, err := os.ReadFile(c.CursorFile)
+	text, err := textfile.ReadUnchecked(c.CursorFile)
 	if c.CursorFile == "" || errors.Is(err, fs.ErrNotExist) {
 		return cursors, nil
 	}
-	for line := range strings.Lines(strings.TrimPrefix(string(text), "\ufeff")) {
+	for line := range strings.Lines(string(text)) {
 		if line = strings.TrimSpace(line); line == "" || line[0] == '#' {
 			continue
 		}

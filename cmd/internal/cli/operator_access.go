@@ -5,13 +5,13 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"os"
 	"strconv"
 	"strings"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/signing"
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/internal/textfile"
 )
 
 // operatorAccess is `edgereel operator access`.
@@ -133,7 +133,7 @@ func (o *operatorAccess) request() (_ *edgereelv1.UpdateAccessRequest, err error
 
 // readOperatorKey validates a public key file locally, so that a private key is never sent.
 func readOperatorKey(path string) (text, id string, err error) {
-	content, err := os.ReadFile(path)
+	content, err := textfile.ReadUnchecked(path)
 	if err != nil {
 		return "", "", fmt.Errorf("read the public key: %w", err)
 	}

@@ -66,11 +66,9 @@ func (o *operatorVerify) Run(ctx context.Context, std *streams) error {
 	if err != nil {
 		return usage("%w", err)
 	}
-	key, err := os.ReadFile(o.KeyFile)
-	if err != nil {
+	if cfg.Wallet.Key, err = pam.ReadKey(o.KeyFile); err != nil {
 		return fmt.Errorf("read --key-file: %w", err)
 	}
-	cfg.Wallet.Key = pam.KeyOf(key)
 	ctx, stop := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	defer context.AfterFunc(ctx, stop)() // a second signal does not wait for the balance to be restored

@@ -9,10 +9,8 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
-	"unicode/utf8"
 
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
+	"github.com/edgereel/edgereel/internal/textfile"
 )
 
 // readPlayerList reads one player id per line from a file, or from stdin if path is "-". It
@@ -30,11 +28,14 @@ func readPlayerList(path string, stdin io.Reader) ([]string, error) {
 	}
 	var players []string
 	seen := map[string]bool{}
-	lines := bufio.NewScanner(transform.NewReader(in, unicode.BOMOverride(transform.Nop)))
+	lines := bufio.NewScanner(textfile.NewReader(in))
 	for number := 1; lines.Scan(); number++ {
 		id := strings.TrimSpace(lines.Text())
 		if id == "" || strings.HasPrefix(id+" ", "# ") || seen[id] {
 			continue
+		}
+		if err := textfile.CheckLine(lines.Bytes()); err != nil {
+			return nil, fmt.Errorf("line %d: %w", number, err)
 		}
 		if problem := playerLineProblem(id); problem != "" {
 			return nil, fmt.Errorf("line %d %s", number, problem)
@@ -60,8 +61,6 @@ var roundedNumber = regexp.MustCompile(`^\d([.,]\d+[Ee][+-]?|[Ee]\+)\d+$`)
 func playerLineProblem(id string) string {
 	const maxIDBytes = 128
 	switch {
-	case strings.ContainsRune(id, utf8.RuneError), strings.ContainsRune(id, 0):
-		return "is not UTF-8: save the file in that encoding"
 	case strings.Contains(id, "\r"):
 		return "ends in a carriage return alone: save the file with LF or CRLF line endings"
 	case len(id) > maxIDBytes:

@@ -4,13 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 
 	"github.com/edgereel/edgereel/audit/checkpoint"
 	"github.com/edgereel/edgereel/audit/fairness"
+	"github.com/edgereel/edgereel/audit/roundproof"
 	"github.com/edgereel/edgereel/audit/verify"
 	"github.com/edgereel/edgereel/cmd/internal/studio"
 	"github.com/edgereel/edgereel/gamelogic/record"
+	"github.com/edgereel/edgereel/internal/textfile"
 )
 
 // roundVerify is `edgereel round verify`.
@@ -67,7 +68,7 @@ func (v *roundVerify) openProof(ctx context.Context, std *streams, e *fairness.E
 	if v.Record == "" && v.Round == "" {
 		return nil, usage("--keys needs a proof in --record, or a round in --round")
 	}
-	text, err := os.ReadFile(v.Keys)
+	text, err := textfile.ReadUnchecked(v.Keys)
 	if err != nil {
 		return nil, fmt.Errorf("read --keys: %w", err)
 	}
@@ -90,6 +91,8 @@ func (v *roundVerify) openProof(ctx context.Context, std *streams, e *fairness.E
 	switch {
 	case errors.Is(err, record.ErrTooOld):
 		return nil, err
+	case errors.Is(err, roundproof.ErrUnreadable):
+		return nil, fmt.Errorf("the round was not checked: %w", err)
 	case errors.Is(err, checkpoint.ErrUnknownKey):
 		return nil, &failure{ExitUnproved, fmt.Errorf("the round is not proved: %w; get the present keys from a source that you trust", err)}
 	case err != nil:

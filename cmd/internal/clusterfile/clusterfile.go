@@ -18,6 +18,7 @@ import (
 
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/internal/durable"
+	"github.com/edgereel/edgereel/internal/textfile"
 )
 
 // Schema is the version of the file format.
@@ -78,7 +79,7 @@ type Player struct {
 // Read reads and validates a cluster file. It ignores unknown fields, which a newer
 // version may have written.
 func Read(path string) (*File, error) {
-	text, err := os.ReadFile(path)
+	text, err := textfile.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) && inDevDirectory(path) {
 		return nil, fmt.Errorf("the cluster of %s has stopped; start it again with `edgereel dev --data %s`", path, filepath.Dir(path))
 	}
@@ -139,7 +140,7 @@ func (f *File) CAFile() string { return f.resolve(f.CA) }
 // Roots returns the CA certificates with which to verify the nodes.
 func (f *File) Roots() (*x509.CertPool, error) {
 	path := f.CAFile()
-	text, err := os.ReadFile(path)
+	text, err := textfile.ReadUnchecked(path)
 	if err != nil {
 		return nil, fmt.Errorf("read the cluster's CA: %w", err)
 	}

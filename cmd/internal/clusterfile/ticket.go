@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/edgereel/edgereel/internal/durable"
+	"github.com/edgereel/edgereel/internal/textfile"
 )
 
 const ticketPrefix = "edgereel1."
@@ -34,7 +35,11 @@ func (t Ticket) Encode() (string, error) {
 // ParseTicket decodes the result of Encode. It ignores white space, because email
 // clients and terminals wrap long lines.
 func ParseTicket(word string) (t Ticket, err error) {
-	rest, ours := strings.CutPrefix(strings.Join(strings.Fields(strings.TrimPrefix(word, "\ufeff")), ""), ticketPrefix)
+	saved, err := textfile.Read(strings.NewReader(word))
+	if err != nil {
+		return t, fmt.Errorf("the token cannot be read: %w", err)
+	}
+	rest, ours := strings.CutPrefix(strings.Join(strings.Fields(string(saved)), ""), ticketPrefix)
 	if !ours {
 		return t, errors.New("the token does not begin with " + ticketPrefix + " (create one with `edgereel cluster invite` or `edgereel cluster issue-token --login`)")
 	}

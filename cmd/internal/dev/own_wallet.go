@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"os"
 	"strings"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
@@ -75,11 +74,11 @@ func (w *OwnWallet) settings(ctx context.Context) ([]config.SeamlessWallet, erro
 	if w.URL == "" {
 		return nil, nil
 	}
-	key, err := os.ReadFile(w.KeyFile)
+	key, err := pam.ReadKey(w.KeyFile)
 	if err != nil {
 		return nil, fmt.Errorf("read --wallet-key-file: %w", err)
 	}
-	client, err := pam.NewClient(pam.Config{URL: w.URL, Key: pam.KeyOf(key), Provider: w.Provider, CAFile: w.CAFile, Timeout: 5 * config.DefaultWalletTimeout})
+	client, err := pam.NewClient(pam.Config{URL: w.URL, Key: key, Provider: w.Provider, CAFile: w.CAFile, Timeout: 5 * config.DefaultWalletTimeout})
 	if err != nil {
 		return nil, err
 	}

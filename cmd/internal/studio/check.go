@@ -70,7 +70,7 @@ func (k *Check) Do(ctx context.Context, out io.Writer, p *Progress) error {
 		cfg.MaxRounds = gate.UnlimitedRounds
 	}
 	if k.Par != "" {
-		if cfg.PAR, err = os.ReadFile(k.Par); err != nil {
+		if cfg.PAR, err = readSheet(k.Par); err != nil {
 			return fmt.Errorf("read the PAR sheet: %w", err)
 		}
 	}

@@ -6,7 +6,6 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"io"
-	"os"
 	"strings"
 	"time"
 
@@ -47,7 +46,7 @@ func Pack(ctx context.Context, modulePath, sheetPath, rulesPath, frontEndPath, s
 			file.close()
 		}
 	}()
-	sheet, err := os.ReadFile(sheetPath)
+	sheet, err := readSheet(sheetPath)
 	if err != nil {
 		return nil, fmt.Errorf("read the PAR sheet: %w", err)
 	}

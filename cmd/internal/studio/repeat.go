@@ -14,6 +14,7 @@ import (
 	"github.com/edgereel/edgereel/gamelogic/proof"
 	"github.com/edgereel/edgereel/gamelogic/roundscript"
 	"github.com/edgereel/edgereel/internal/durable"
+	"github.com/edgereel/edgereel/internal/textfile"
 )
 
 // A longer script is saved in a file. People copy commands from the screen, while programs are
@@ -53,7 +54,7 @@ func saveScript(script string) (string, error) {
 // readScript parses the value of --repeat, which is a script or @FILE.
 func readScript(flag string) (*roundscript.Round, error) {
 	if path, ok := strings.CutPrefix(flag, "@"); ok {
-		content, err := os.ReadFile(path)
+		content, err := textfile.ReadFile(path)
 		if err != nil {
 			return nil, fmt.Errorf("%w: --repeat: %w", ErrFlag, err)
 		}

@@ -1,7 +1,6 @@
 package studio
 
 import (
-	"bytes"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -16,6 +15,7 @@ import (
 	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/gamelogic/record"
 	"github.com/edgereel/edgereel/games"
+	"github.com/edgereel/edgereel/internal/textfile"
 )
 
 // Replay holds the flags of `edgereel studio replay`.
@@ -108,11 +108,11 @@ func (p *Replay) ReadText(in io.Reader) ([]byte, error) {
 		defer func() { _ = f.Close() }() // only read
 		in = f
 	}
-	raw, err := io.ReadAll(io.LimitReader(in, 256<<20))
+	text, err := textfile.Read(io.LimitReader(in, 256<<20))
 	if err != nil {
 		return nil, fmt.Errorf("read the record: %w", err)
 	}
-	return bytes.TrimPrefix(raw, []byte("\ufeff")), nil
+	return text, nil
 }
 
 // Read is like ReadText, and parses the record.

@@ -8,6 +8,7 @@ import (
 	"os"
 
 	"github.com/edgereel/edgereel/gamelogic/gate"
+	"github.com/edgereel/edgereel/internal/textfile"
 )
 
 // writeSheet writes a PAR sheet to path, or to out if path is empty. It keeps the design and the
@@ -33,13 +34,26 @@ func writeSheet(path string, sheet *gate.PAR, out io.Writer, p *Progress) error 
 	return nil
 }
 
+// readSheet returns a PAR sheet's bytes as they were saved, because reports and releases have their
+// digest. It fails if they are not readable text.
+func readSheet(path string) ([]byte, error) {
+	saved, err := os.ReadFile(path)
+	if err != nil {
+		return nil, err
+	}
+	if _, err := textfile.Read(bytes.NewReader(saved)); err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	return saved, nil
+}
+
 // sheetToUpdate returns the sheet at path if it has a design or rules. It fails if overwriting the
 // file could lose them.
 func sheetToUpdate(path, game string) (*gate.PAR, error) {
 	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
 		return nil, nil //nolint:nilerr // there is no file, or it is a pipe or a terminal, whose reading would block
 	}
-	text, err := os.ReadFile(path)
+	text, err := textfile.ReadFile(path)
 	if err != nil || len(bytes.TrimSpace(text)) == 0 {
 		return nil, err
 	}

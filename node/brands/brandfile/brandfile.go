@@ -15,6 +15,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/edgereel/edgereel/api"
+	"github.com/edgereel/edgereel/internal/textfile"
 	"github.com/edgereel/edgereel/internal/yamledit"
 )
 
@@ -41,8 +42,12 @@ var (
 
 // decode also returns the keys that the file turns off, for SetBrandRequest.allow_removal.
 func decode(r io.Reader, into any) (turnedOff []string, _ error) {
-	text, err := io.ReadAll(io.LimitReader(r, maxFileBytes+1))
-	if err != nil {
+	limited := &io.LimitedReader{R: r, N: maxFileBytes + 1}
+	text, err := textfile.Read(limited)
+	switch {
+	case limited.N == 0:
+		return nil, fmt.Errorf("the file is larger than the limit of %d bytes", maxFileBytes)
+	case err != nil:
 		return nil, err
 	}
 	var document any
@@ -53,9 +58,6 @@ func decode(r io.Reader, into any) (turnedOff []string, _ error) {
 }
 
 func decodeStrictly(text []byte, into any) error {
-	if len(text) > maxFileBytes {
-		return fmt.Errorf("the file is larger than the limit of %d bytes", maxFileBytes)
-	}
 	decoder := yaml.NewDecoder(bytes.NewReader(text))
 	decoder.KnownFields(true)
 	err := decoder.Decode(into)
@@ -79,7 +81,7 @@ func decodeStrictly(text []byte, into any) error {
 func likelyCause(text []byte) string {
 	isJSON := bytes.HasSuffix(bytes.TrimSpace(text), []byte("}"))
 	for i, line := range strings.Split(string(text), "\n") {
-		switch line = strings.TrimLeft(line, " \ufeff"); {
+		switch line = strings.TrimLeft(line, " "); {
 		case strings.HasPrefix(line, "#"):
 		case strings.HasPrefix(line, "```"):
 			return fmt.Sprintf(" (line %d is a Markdown fence: remove it)", i+1)

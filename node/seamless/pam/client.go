@@ -14,7 +14,6 @@ import (
 	"net/http"
 	"net/http/httptrace"
 	"net/url"
-	"os"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -23,6 +22,7 @@ import (
 	"go.opentelemetry.io/otel/propagation"
 	"go.opentelemetry.io/otel/trace"
 
+	"github.com/edgereel/edgereel/internal/textfile"
 	"github.com/edgereel/edgereel/node/config"
 )
 
@@ -78,7 +78,7 @@ func NewClient(cfg Config) (*Client, error) {
 	// With HTTP/2, all calls would share a dead connection, because a timeout does not close it.
 	c.own.Protocols.SetHTTP1(true)
 	if cfg.CAFile != "" {
-		text, err := os.ReadFile(cfg.CAFile)
+		text, err := textfile.ReadUnchecked(cfg.CAFile)
 		if err != nil {
 			return nil, fmt.Errorf("read the wallet's CA: %w", err)
 		}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/textfile"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -82,8 +83,8 @@ func isHeaderText(text string) bool {
 	return text != "" && !strings.ContainsFunc(text, func(r rune) bool { return r <= ' ' || r > '~' })
 }
 
-// KeyOf returns the bearer key in the contents of a key file, without the byte order mark and
-// the line ending that an editor may have added.
-func KeyOf(file []byte) string {
-	return strings.TrimSpace(strings.TrimPrefix(string(file), "\ufeff"))
+// ReadKey returns the bearer key in a file, without the line ending that an editor may have added.
+func ReadKey(path string) (string, error) {
+	text, err := textfile.ReadFile(path)
+	return strings.TrimSpace(string(text)), err
 }

@@ -9,18 +9,14 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
 	"time"
-	"unicode/utf8"
-
-	"golang.org/x/text/encoding"
-	"golang.org/x/text/encoding/charmap"
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
 
 	"github.com/edgereel/edgereel/internal/csvtext"
+	"github.com/edgereel/edgereel/internal/textfile"
 	"github.com/edgereel/edgereel/node/seamless/walletcheck"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -109,14 +105,18 @@ type Row struct {
 	hasClock bool
 }
 
-// ReadFile reads CSV text in the encodings, separators and number formats that spreadsheets save.
+// ReadFile reads CSV text with the separators and number formats that spreadsheets save. Only the
+// cells that it uses must be UTF-8.
 func ReadFile(in io.Reader, format Format) (*File, error) {
-	text, err := decode(in)
+	text, err := readText(in)
 	if err != nil {
 		return nil, err
 	}
 	records, header, err := findHeader(text, format.Columns)
 	if err != nil {
+		if slices.ContainsFunc(slices.Collect(maps.Values(format.Columns)), isNotASCII) {
+			err = cmp.Or(textfile.Check(text), err) // such a heading is not found in another encoding
+		}
 		return nil, err
 	}
 	file := &File{Columns: header.describe(), named: format.Columns}
@@ -152,12 +152,10 @@ func ReadFile(in io.Reader, format Format) (*File, error) {
 	}
 }
 
-// decode returns UTF-8 text with line feeds.
-func decode(in io.Reader) ([]byte, error) {
+// readText returns a file's text with line feeds. Its cells may have bytes that are not UTF-8.
+func readText(in io.Reader) ([]byte, error) {
 	raw, err := io.ReadAll(io.LimitReader(in, maxFileBytes+1))
 	begins := func(magic string) bool { return bytes.HasPrefix(raw, []byte(magic)) }
-	start, fallback := raw[:min(len(raw), 256)], encoding.Nop
-	wide := bytes.Count(start, []byte{0}) > len(start)/4 // UTF-16, perhaps without a byte order mark
 	switch {
 	case err != nil:
 		return nil, err
@@ -165,16 +163,10 @@ func decode(in io.Reader) ([]byte, error) {
 		return nil, errors.New("the file is larger than 1 GiB: export a shorter period")
 	case begins("PK\x03\x04"), begins("\xd0\xcf\x11\xe0"), begins("\x1f\x8b"):
 		return nil, errors.New("the file is a workbook or an archive: unpack it, or save it as CSV")
-	case wide && bytes.IndexByte(start, 0)%2 == 0:
-		fallback = unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM)
-	case wide:
-		fallback = unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM)
-	case !utf8.Valid(raw):
-		fallback = charmap.Windows1252
 	}
-	text, _, err := transform.Bytes(unicode.BOMOverride(fallback.NewDecoder()), raw)
-	if err != nil || bytes.IndexByte(text, 0) >= 0 {
-		return nil, errors.New("the file is not text in a known encoding: save it as CSV in UTF-8")
+	text, err := textfile.Decode(raw)
+	if err != nil {
+		return nil, err
 	}
 	text = bytes.TrimSuffix(text, []byte("\x1a")) // the end-of-file mark of DOS
 	if !bytes.Contains(text, []byte("\n")) {
@@ -223,8 +215,14 @@ func (f *File) readRow(h *header, cells []string, format Format) (*Row, error) {
 	}
 	text := strings.TrimSpace(strings.Join(cells, " "))
 	id, err := h.itemID(cells)
+	var unreadableID error
+	if err != nil && (!format.SkipForeign || roundID.MatchString(h.cell(cells, roleID)+" "+h.cell(cells, roleRound))) {
+		unreadableID = h.checkText(cells, roleID, roleRound, roleType)
+	}
 	switch {
 	case text == "", strings.HasPrefix(text, "# "), err != nil && (text[0] == '#' && !rowNumber.MatchString(cells[0]) || h.isRepeatedBy(cells) || footer.MatchString(text) && !roundID.MatchString(text)):
+	case unreadableID != nil:
+		return nil, unreadableID
 	case format.SkipForeign && (err != nil || !f.ownRounds[id.Bet.String()]):
 		return nil, f.skipForeign(h, cells, format)
 	case err != nil:
@@ -237,6 +235,14 @@ func (f *File) readRow(h *header, cells []string, format Format) (*Row, error) {
 		if booked, err := format.isBooked(h, cells); err != nil {
 			return nil, err
 		} else if booked {
+			if err := h.checkText(cells, roleAmount, roleDebit, roleCredit, roleCurrency); err != nil {
+				return nil, err
+			}
+			for _, role := range []string{rolePlayer, roleTime, roleDate} {
+				if err := h.checkText(cells, role); err != nil {
+					return nil, fmt.Errorf("%w, or pass --column %s= to ignore the column", err, role)
+				}
+			}
 			currency := strings.Clone(strings.ToUpper(h.cell(cells, roleCurrency)))
 			return &Row{ItemID: id, Currency: currency, Player: h.player(cells)}, checkType(id, h.cell(cells, roleType))
 		}

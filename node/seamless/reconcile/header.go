@@ -7,8 +7,12 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"unicode"
+	"unicode/utf8"
+
+	"github.com/edgereel/edgereel/internal/textfile"
 )
 
 // The roles of columns. A file needs an amount or both a debit and a credit, and either an id or a round and a type.
@@ -173,6 +177,9 @@ func (h *header) roleOf(column int) string {
 
 func (h *header) describe() (columns []Column) {
 	for i, title := range h.titles {
+		if !utf8.ValidString(title) {
+			title = strings.Trim(strconv.Quote(title), `"`) // shows the bytes, such as \xe4
+		}
 		columns = append(columns, Column{title, h.roleOf(i)})
 	}
 	return columns
@@ -220,5 +227,30 @@ func cellAt(cells []string, i int) string {
 	if i >= len(cells) {
 		return ""
 	}
-	return strings.TrimFunc(cells[i], func(r rune) bool { return unicode.IsSpace(r) || strings.ContainsRune("'\"=\u200b\ufeff", r) })
+	return strings.TrimFunc(cells[i], func(r rune) bool {
+		return unicode.IsSpace(r) || unicode.Is(unicode.Cf, r) || strings.ContainsRune(`'"=`, r)
+	})
+}
+
+// checkText fails if a row's cell in one of the roles is not UTF-8.
+func (h *header) checkText(cells []string, roles ...string) error {
+	for _, role := range roles {
+		if i, ok := h.columns[role]; ok {
+			if err := h.checkCell(cells, i); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (h *header) checkCell(cells []string, i int) error {
+	if i >= len(cells) || utf8.ValidString(cells[i]) {
+		return nil
+	}
+	return fmt.Errorf(`%.64q in the column %q: %w ("CSV UTF-8" in Excel)`, cells[i], h.titles[i], textfile.ErrNotUTF8)
+}
+
+func isNotASCII(text string) bool {
+	return strings.ContainsFunc(text, func(r rune) bool { return r > unicode.MaxASCII })
 }

@@ -2,6 +2,7 @@ package reconcile
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"iter"
 	"slices"
@@ -12,6 +13,7 @@ import (
 	"golang.org/x/text/encoding/unicode"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/internal/textfile"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -30,8 +32,7 @@ func TestReadFile_AcceptsFilesAsPeopleSaveThem(t *testing.T) {
 	for name, text := range map[string]string{
 		"plain":                  "transaction_id,amount\n@-bet,1234.50\n",
 		"UTF-16 with tabs":       utf16,
-		"UTF-16 without a mark":  utf16[2:],
-		"Windows-1252":           "Spieler;ID;Amount\nJ\xfcrgen;@-bet;-1.234,50\xa0\x80\n",
+		"Windows-1252":           "Ums\xe4tze\nSpieler;ID;Amount;Type;State;W\xe4hrung\nJ\xfcrgen;@-bet;-1.234,50;D\xe9bit;Th\xfcringen;\x80\nSumme \x80;;1\n",
 		"title, blanks and sums": "\ufeffsep=;\r\n\"Report; November\r\n;;\r\nTransaction ID;Amount;\r\n\r\n@-bet;1 234,5;\r\n;;\r\nTotal;1 234,5\r\n",
 		"carriage returns":       "id,amount\r@-bet,\"(1,234.50)\"\r",
 		"upper case":             "ID, AMOUNT\n" + strings.ToUpper(testRound) + "-BET, \"EUR 1,234.50\"",
@@ -55,7 +56,7 @@ func TestReadFile_NamesTheCause(t *testing.T) {
 	for text, want := range map[string]string{
 		"":                                         "empty",
 		"PK\x03\x04":                               "save it as CSV",
-		"id,amount\n@-bet,1\x00\n":                 "known encoding",
+		"id,amount\n@-bet,1\x00\n":                 "line 2: the text has a zero byte",
 		"@-bet,1.00\n":                             "--column id=HEADING",
 		"id,amount,Amount\n":                       "two columns",
 		"title\nid,amount\n\n17,1.00\n":            `line 4: "17" is not a transaction id`,
@@ -70,6 +71,32 @@ func TestReadFile_NamesTheCause(t *testing.T) {
 		if _, err := ReadFile(strings.NewReader(withRound(text)), Format{}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: got %v, want %q", text, err, want)
 		}
+	}
+}
+
+func TestReadFile_RefusesUsedCellsThatAreNotUTF8(t *testing.T) {
+	for text, format := range map[string]Format{
+		"id;amount\n@-bet;1,50\xa0\x80\n":                      {},
+		"id;amount;currency\n@-bet;1;\x80\n":                   {},
+		"id;amount;player\n@-bet;1;J\xfcrgen\n":                {},
+		"id;amount;time\n@-bet;1;1. M\xe4rz 2026\n":            {},
+		"id;amount\n@-bet\xa0;1\n":                             {SkipForeign: true},
+		"round;type;amount\n@;D\xe9bit;1\n":                    {},
+		"id;amount;status\n@-bet;1;R\xe9ussi\n@-win;1;ok\n":    {},
+		"id;amount;result\n@-bet;1;\xc9chec\n@-win;1;Valide\n": {NotBooked: []string{"Échec"}},
+		"title\nid;amount;W\xe4hrung\n@-bet;1;EUR\n":           {Columns: map[string]string{"currency": "Währung"}},
+	} {
+		if _, err := ReadFile(strings.NewReader(withRound(text)), format); !errors.Is(err, textfile.ErrNotUTF8) || !strings.HasPrefix(err.Error(), "line 2: ") {
+			t.Errorf("%q: got %v", text, err)
+		}
+	}
+}
+
+func TestReadFile_SkipsUnusedCellsThatAreNotUTF8(t *testing.T) {
+	const text = "id;amount;status;player;R\xe9gion\n@-bet;1;ok;anna;\xcele\n@-win;1;failed;J\xfcrgen;\nd\xe9p\xf4t;1;ok;J\xfcrgen;\n"
+	file, err := ReadFile(strings.NewReader(withRound(text)), Format{SkipForeign: true})
+	if err != nil || len(file.Rows) != 1 || file.Skipped != (Skipped{Declined: 1, Foreign: 1}) || file.Columns[4].Heading != `R\xe9gion` {
+		t.Errorf("got %+v, %v", file, err)
 	}
 }
 

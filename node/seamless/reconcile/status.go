@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"unicode/utf8"
 )
 
 var (
@@ -22,6 +23,9 @@ func hasWord(words []string, word string) bool {
 }
 
 func (f *Format) isStatus(word string) bool {
+	if !utf8.ValidString(word) { // it may be one of the user's statuses in another encoding
+		return slices.ContainsFunc(f.Booked, isNotASCII) || slices.ContainsFunc(f.NotBooked, isNotASCII)
+	}
 	return hasWord(bookedStatuses, word) || hasWord(declinedStatuses, word) || hasWord(unclearStatuses, word) || hasWord(f.Booked, word) || hasWord(f.NotBooked, word)
 }
 
@@ -33,6 +37,8 @@ func (f *Format) isBooked(h *header, cells []string) (bool, error) {
 	var unknown error
 	for _, i := range h.statuses {
 		switch status := cellAt(cells, i); {
+		case !utf8.ValidString(status):
+			return false, h.checkCell(cells, i)
 		case hasWord(f.NotBooked, status):
 			return false, nil
 		case hasWord(f.Booked, status), hasWord(bookedStatuses, status):

@@ -35,7 +35,7 @@ var (
 // ReadUndone reads undone-cash.csv, also after a spreadsheet has sorted and saved it. It returns
 // each wallet's payments in their original order.
 func ReadUndone(in io.Reader) (payments []UndonePayment, _ error) {
-	text, err := decode(in)
+	text, err := readText(in)
 	if err != nil {
 		return nil, err
 	}
@@ -72,6 +72,9 @@ func ReadUndone(in io.Reader) (payments []UndonePayment, _ error) {
 }
 
 func readUndoneRow(h *header, cells []string) (p UndonePayment, failed error) {
+	if err := h.checkText(cells, undoneColumns...); err != nil {
+		return p, err
+	}
 	const advice = "a spreadsheet may have changed it, so import the columns as text"
 	text := func(column string) string {
 		if i := h.columns[column]; i < len(cells) {

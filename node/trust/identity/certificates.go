@@ -6,12 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"os"
 	"sync"
 	"sync/atomic"
 
 	"github.com/edgereel/edgereel/api/token"
 	"github.com/edgereel/edgereel/internal/secretfile"
+	"github.com/edgereel/edgereel/internal/textfile"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/gateway"
 	"github.com/edgereel/edgereel/node/telemetry"
@@ -75,8 +75,8 @@ func (c *Certificates) LoadForBrowsers() error {
 }
 
 func loadPair(certFile, keyFile string) (tls.Certificate, error) {
-	cert, certErr := os.ReadFile(certFile)
-	key, keyErr := secretfile.Read(keyFile)
+	cert, certErr := textfile.ReadUnchecked(certFile)
+	key, keyErr := secretfile.ReadText(keyFile)
 	if err := errors.Join(certErr, keyErr); err != nil {
 		return tls.Certificate{}, err
 	}

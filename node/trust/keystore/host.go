@@ -180,7 +180,7 @@ func (h Host) checkKept(cfg, sent config.Config, files map[string][]byte) error 
 		if _, missing := os.Stat(key.path); missing != nil || files[key.name] == nil {
 			continue
 		}
-		kept, err := secretfile.Read(key.path)
+		kept, err := secretfile.ReadText(key.path)
 		if err == nil && !seeds.Related(kept, files[key.name]) {
 			err = fmt.Errorf("%s has no key of this cluster: move it away", key.path)
 		}

@@ -2,9 +2,9 @@ package keystore
 
 import (
 	"fmt"
-	"os"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/textfile"
 	"github.com/edgereel/edgereel/node/trust/provision"
 	"github.com/edgereel/edgereel/transport"
 )
@@ -13,7 +13,7 @@ import (
 // on this voter's disk. It needs no running node and no valid certificate, so it can bring
 // back a cluster that was stopped until its certificates expired.
 func (s *Store) Reissue(life time.Duration) (*transport.Issued, error) {
-	trusted, err := os.ReadFile(s.cfg.Identity.CA)
+	trusted, err := textfile.ReadUnchecked(s.cfg.Identity.CA)
 	if err != nil {
 		return nil, fmt.Errorf("read identity.ca: %w", err)
 	}

@@ -79,7 +79,7 @@ func (s *Store) readKeys(random io.Reader) (from sources, err error) {
 		}
 	}
 	if keys.Authority != "" {
-		if from.authorityKey, err = secretfile.Read(keys.Authority); err != nil {
+		if from.authorityKey, err = secretfile.ReadText(keys.Authority); err != nil {
 			return from, fmt.Errorf("load the CA key: %w", err)
 		}
 	}

@@ -6,13 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"regexp"
 	"slices"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/edgereel/edgereel/internal/textfile"
 	"github.com/edgereel/edgereel/internal/yamledit"
 	"github.com/edgereel/edgereel/node/config"
 )
@@ -62,7 +62,7 @@ func ReadPlan(path string) (Plan, error) {
 func ReadRestorePlan(path string) (Plan, error) { return readPlan(path, true) }
 
 func readPlan(path string, grown bool) (Plan, error) {
-	text, err := os.ReadFile(path)
+	text, err := textfile.ReadFile(path)
 	if err != nil {
 		return Plan{}, fmt.Errorf("read the plan: %w", err)
 	}

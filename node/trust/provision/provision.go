@@ -30,6 +30,7 @@ import (
 
 	"github.com/edgereel/edgereel/api/token"
 	"github.com/edgereel/edgereel/internal/secretfile"
+	"github.com/edgereel/edgereel/internal/textfile"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/seeds"
 	"github.com/edgereel/edgereel/transport"
@@ -101,7 +102,7 @@ func (f Folder) Config(name string) string { return filepath.Join(f.Node(name), 
 // Load returns the configuration that Prepare wrote for a node, to open its keys and its data
 // directory. It ignores the environment, and the files that only the node's host has.
 func (f Folder) Load(name string) (cfg config.Config, _ error) {
-	text, err := os.ReadFile(f.Config(name))
+	text, err := textfile.ReadFile(f.Config(name))
 	if err == nil {
 		err = yaml.Unmarshal(text, &cfg)
 	}
@@ -234,7 +235,7 @@ func Issue(authority *transport.Authority, cfg config.Config, now time.Time, lif
 	// Give the new certificate the same generation number as the existing one. A
 	// revocation rejects all of a node's certificates below some generation, so a
 	// lower number might already be revoked.
-	if text, err := os.ReadFile(cfg.Identity.Cert); err == nil && filepath.IsAbs(cfg.Identity.Cert) {
+	if text, err := textfile.ReadUnchecked(cfg.Identity.Cert); err == nil && filepath.IsAbs(cfg.Identity.Cert) {
 		if present, err := transport.ParseCertificates(text); err == nil {
 			issue.Generation = transport.GenerationOf(present[0])
 		}
@@ -270,7 +271,7 @@ func Renew(authority *transport.Authority, cfg config.Config, now time.Time, lif
 	if err != nil {
 		return err
 	}
-	if trusted, err := os.ReadFile(cfg.Identity.CA); err == nil && bytes.Contains(trusted, issued.CAPEM) {
+	if trusted, err := textfile.ReadUnchecked(cfg.Identity.CA); err == nil && bytes.Contains(trusted, issued.CAPEM) {
 		issued.CAPEM = trusted
 	}
 	if path := cfg.Keys.Authority; path != "" { // a recovered cluster has a new CA

@@ -6,12 +6,12 @@ import (
 	"fmt"
 	"net"
 	"net/http"
-	"os"
 	"time"
 
 	"github.com/minio/minio-go/v7"
 
 	"github.com/edgereel/edgereel/internal/stall"
+	"github.com/edgereel/edgereel/internal/textfile"
 )
 
 // newTransport returns minio-go's default transport with a stall timeout. Without one,
@@ -22,7 +22,7 @@ func newTransport(caFile string, timeout time.Duration) (*http.Transport, error)
 		return nil, err
 	}
 	if caFile != "" {
-		text, err := os.ReadFile(caFile)
+		text, err := textfile.ReadUnchecked(caFile)
 		if err != nil {
 			return nil, fmt.Errorf("read ca_file: %w", err)
 		}

@@ -10,10 +10,8 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
-
 	"github.com/edgereel/edgereel/cmd/internal/bench"
+	"github.com/edgereel/edgereel/internal/textfile"
 )
 
 // Report holds the results of the suite. It is also the format of a saved run.
@@ -54,11 +52,14 @@ const (
 // maxSavedBytes is far more than the largest report.
 const maxSavedBytes = 1 << 20
 
-// Read reads a saved run. It accepts UTF-16, which PowerShell's redirection writes.
+// Read reads a saved run.
 func Read(in io.Reader) (*Report, error) {
-	text := transform.NewReader(io.LimitReader(in, maxSavedBytes), unicode.BOMOverride(transform.Nop))
+	text, err := textfile.Read(io.LimitReader(in, maxSavedBytes))
+	if err != nil {
+		return nil, err
+	}
 	var r Report
-	if err := json.NewDecoder(text).Decode(&r); err != nil {
+	if err := json.Unmarshal(text, &r); err != nil {
 		return nil, fmt.Errorf("read its JSON: %w", err)
 	}
 	if r.Schema != 1 || len(r.Results) == 0 {
