@@ -199,7 +199,6 @@ var codes = []Code{
 	{"sheet_malformed", notApplied, connect.CodeFailedPrecondition, plain, "Correct the PAR sheet; games/README.md describes the format."},
 	{"module_too_large", notApplied, connect.CodeFailedPrecondition, plain, "Make the module smaller."},
 	{"module_refused", notApplied, connect.CodeFailedPrecondition, plain, "Check the module with edgereel studio inspect, correct it and push again."},
-	{"older_nodes", retryable, connect.CodeUnavailable, plain, "Upgrade every node, run edgereel cluster activate, then push again."},
 	{"check_stopped", retryable, connect.CodeCanceled, plain, "Push again."},
 	{"check_failed", retryable, connect.CodeUnavailable, plain, pushAgain},
 	{"upload_failed", retryable, connect.CodeUnavailable, plain, pushAgain},

@@ -15,20 +15,12 @@ func (n *NodeCaller) Hold(ctx context.Context, held bool) (pending []uint32, err
 	return res.GetPending(), err
 }
 
-// SwitchDraws asks a voter to switch the cluster's new seeds to a draw algorithm, which cannot be
-// undone. The switch is complete once every voter's status has that algorithm. A node up to v0.5.0
-// releases its upgrade hold instead, so call this only after the activation.
-func (n *NodeCaller) SwitchDraws(ctx context.Context, algorithm uint32) error {
-	request := &edgereelv1.HoldRequest{DrawAlgorithm: &algorithm}
-	_, err := invoke(ctx, &n.handle, oneAttempt("switch draws"), (*node).Hold, request)
-	return err
-}
-
-// SwitchCaps is like [NodeCaller.SwitchDraws], for the rule that decides capped jackpot tiers.
-func (n *NodeCaller) SwitchCaps(ctx context.Context, rule uint32) error {
-	request := &edgereelv1.HoldRequest{CapRule: &rule}
-	_, err := invoke(ctx, &n.handle, oneAttempt("switch caps"), (*node).Hold, request)
-	return err
+// Activate is like [NodeCaller.Hold] with held false, but also allows a switch of the cap rule that
+// lowers the RTP of expensive rounds. Every voter must allow it, and it cannot be undone.
+func (n *NodeCaller) Activate(ctx context.Context) (pending []uint32, err error) {
+	request := &edgereelv1.HoldRequest{AcceptsLowerRtp: true}
+	res, err := invoke(ctx, &n.handle, oneAttempt("hold"), (*node).Hold, request)
+	return res.GetPending(), err
 }
 
 // Telemetry returns the node's metrics and recent events.

@@ -73,7 +73,7 @@ type Observer interface {
 }
 
 // Config configures a Group. All fields except Join, Home, HomeOf, StandIn, Up, Loading,
-// RecoveredFrom, Guard, Compare, Bootstrap, LedgerVersion, Witness, Observer, Cores and Load are required.
+// RecoveredFrom, Guard, Compare, Bootstrap, LedgerVersion, MinVersion, Witness, Observer, Cores and Load are required.
 type Config struct {
 	Cluster string
 	Shard   uint32
@@ -130,6 +130,8 @@ type Config struct {
 	// supports. The leader activates a new version once all voters support it. If
 	// LedgerVersion is nil, this replica activates none. It is called concurrently.
 	LedgerVersion func(ctx context.Context, voter string) (uint8, error)
+	// MinVersion is the floor: the ledger version below which this replica is never a ready leader.
+	MinVersion uint8
 
 	// Witness enables fast detection of a failed leader. If nil, only timeouts detect
 	// one.

@@ -24,12 +24,7 @@ type confirmed struct {
 // An administrator calls it after correcting the clocks, and must give a
 // reason. It is idempotent. It works only on the leader, and only if a majority of the
 // clocks is close to the leader's.
-func (g *Group) ConfirmClocks(ctx context.Context, reason string) (wallet.Result, error) {
-	return g.ConfirmClocksAs(ctx, wallet.Meta{Actor: "operator", Reason: reason})
-}
-
-// ConfirmClocksAs is like ConfirmClocks, but also records who confirmed them.
-func (g *Group) ConfirmClocksAs(ctx context.Context, from wallet.Meta) (wallet.Result, error) {
+func (g *Group) ConfirmClocks(ctx context.Context, from wallet.Meta) (wallet.Result, error) {
 	if from.Reason == "" {
 		return wallet.Result{}, &wallet.Refusal{Effect: wallet.NotApplied, Code: wallet.CodeInvalid, Detail: "a reason is required to confirm the clocks"}
 	}

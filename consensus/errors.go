@@ -26,6 +26,8 @@ const (
 	// CodeNotReady: a new leader has not yet committed the entries that it needs
 	// before serving requests, such as the voters' clock readings.
 	CodeNotReady wallet.Code = "not_ready"
+	// CodeNotActivated: the group follows rules below the floor; see [BelowFloor].
+	CodeNotActivated wallet.Code = "not_activated"
 	// CodeUnresolved: the request was in the log when leadership, the disk or this
 	// replica was lost. Its effect is unknown.
 	CodeUnresolved wallet.Code = "unresolved"

@@ -12,9 +12,6 @@ type (
 	// that a node has seen from a voter. A voter that is behind this record has lost
 	// data.
 	Mark = strictraft.Mark
-	// MarkStore persists what a node has seen of each voter's progress (see Mark). All
-	// groups on a node share one store.
-	MarkStore = strictraft.MarkStore
 	// Hello is the message that replicas exchange to detect lost data. It identifies
 	// the sender's data directory and reports each member's progress as the sender has
 	// seen it.

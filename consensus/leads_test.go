@@ -80,12 +80,13 @@ func TestLeads_ANewShardHasActivatedItsVersion(t *testing.T) {
 	}{
 		"the newest":     {allowed: wallet.Version, want: wallet.Version},
 		"a held upgrade": {allowed: wallet.Version - 1, want: wallet.Version - 1},
-		"a voter down":   {allowed: wallet.Version, want: 1, down: "c"},
+		"a voter down":   {allowed: wallet.Version, want: wallet.MinVersion, down: "c"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				c := newCluster(t, 86)
 				c.builds = map[string]uint8{"a": test.allowed, "b": test.allowed, "c": test.allowed}
+				c.floor = wallet.MinVersion
 				c.distance(5 * time.Millisecond)
 				c.openAll()
 				if test.down != "" {

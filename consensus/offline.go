@@ -70,14 +70,9 @@ func (o *Offline) WriteSnapshot(ctx context.Context, w io.Writer) error {
 // entry, which Raft would otherwise take for the same state.
 const seedIndex, seedTerm = 2, 2
 
-// SeedSnapshot stores the snapshot from which a new cluster's group starts. Every voter
-// needs a copy of it, and an empty log on which SeedTerm was called.
-func SeedSnapshot(snaps raft.SnapshotStore, voters []string, write func(io.Writer) error) error {
-	return SeedSnapshotAt(snaps, 0, voters, write)
-}
-
-// SeedSnapshotAt is like SeedSnapshot for a group that replaces an earlier one. It starts with
-// at as its index and term, unless that is 0.
+// SeedSnapshotAt stores the snapshot from which a group starts. Every voter needs a copy of it, and
+// an empty log on which SeedTermAt was called. A group that replaces an earlier one starts with at
+// as its index and term, and for a new cluster's group at is 0.
 func SeedSnapshotAt(snaps raft.SnapshotStore, at uint64, voters []string, write func(io.Writer) error) error {
 	var members raft.Configuration
 	for _, v := range voters {
@@ -92,9 +87,6 @@ func SeedSnapshotAt(snaps raft.SnapshotStore, at uint64, voters []string, write 
 	}
 	return sink.Close()
 }
-
-// SeedTerm sets the term that belongs to the snapshot of SeedSnapshot.
-func SeedTerm(store raft.StableStore) error { return SeedTermAt(store, 0) }
 
 // SeedTermAt sets the term that belongs to the snapshot of SeedSnapshotAt.
 func SeedTermAt(store raft.StableStore, at uint64) error {

@@ -160,7 +160,10 @@ func (p *proposer) batch(ctx context.Context) {
 	}
 	if err := p.open(ctx); err != nil {
 		// None of the queued tasks has been proposed, so they can be retried.
-		failAll(p.queues.clear(), p.group.retryable(CodeNotReady, err))
+		if refusal, ok := errors.AsType[*wallet.Refusal](err); !ok || refusal.Code != CodeNotActivated {
+			err = p.group.retryable(CodeNotReady, err)
+		}
+		failAll(p.queues.clear(), err)
 		return
 	}
 	start := time.Now()

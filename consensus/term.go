@@ -96,7 +96,7 @@ func (p *proposer) tend(ctx context.Context) {
 
 // open prepares a new leader to serve requests. It waits for all earlier entries to be
 // applied. It also commits a clock anchor, which is a set of the voters' clock
-// readings, and the operations from Config.Bootstrap.
+// readings, the operations from Config.Bootstrap, and the activation of Config.MinVersion.
 //
 // Leadership may be lost at any point. That is safe because the operations are
 // validated again when applied, and the leader becomes ready only if they committed in
@@ -146,6 +146,9 @@ func (p *proposer) open(ctx context.Context) error {
 	if err := p.enter(number, ops, owed); err != nil {
 		return err
 	}
+	if err := p.reachFloor(ctx, number); err != nil {
+		return err
+	}
 	p.logActivation(before)
 	p.term.begun, p.term.anchoredAt, p.term.buildsAskedAt = time.Now(), r.at, time.Time{}
 	p.group.readyTerm.Store(number)
@@ -192,7 +195,7 @@ func (p *proposer) enter(number uint64, ops []wallet.Op, owed int) error {
 // and the rest may be rejected.
 //
 // The entry that creates a shard ends with the activation of its voters' version. If one of them
-// does not respond, the shard starts at version 1, and proposer.upgrade raises that later.
+// does not respond, the shard starts at Config.MinVersion, and proposer.upgrade raises that later.
 func (p *proposer) opening(ctx context.Context, clocksMS []int64) (ops []wallet.Op, owed int, err error) {
 	meta := wallet.Meta{Actor: p.cfg.Node}
 	var extra []wallet.Op
@@ -234,7 +237,7 @@ func (p *proposer) opening(ctx context.Context, clocksMS []int64) (ops []wallet.
 		ops = append(ops, op)
 	}
 	if isNew {
-		if version := p.askBuilds(ctx); version > active {
+		if version, _ := p.askBuilds(ctx); version > active {
 			ops = append(ops, p.activation(version))
 		}
 	}

@@ -102,7 +102,7 @@ func TestGroup_ClocksDrift(t *testing.T) {
 		check(next, 5, drift)
 
 		next.bend(time.Minute)
-		if _, err := next.group.ConfirmClocks(t.Context(), "test"); err == nil {
+		if _, err := next.group.ConfirmClocks(t.Context(), wallet.Meta{Actor: "operator", Reason: "test"}); err == nil {
 			t.Error("two clocks that are a minute apart set shard time")
 		}
 	})
@@ -162,15 +162,15 @@ func TestGroup_ConfirmClocks(t *testing.T) {
 			t.Errorf("nobody said why, and shard time is %s ahead", ahead)
 		}
 		refusal := (*wallet.Refusal)(nil)
-		if _, err := leader.group.ConfirmClocks(t.Context(), ""); !errors.As(err, &refusal) || refusal.Code != wallet.CodeInvalid {
+		if _, err := leader.group.ConfirmClocks(t.Context(), wallet.Meta{Actor: "operator", Reason: ""}); !errors.As(err, &refusal) || refusal.Code != wallet.CodeInvalid {
 			t.Errorf("without a reason: %v", err)
 		}
 		follower, failed := c.other(leader.name), (*Error)(nil)
-		if _, err := follower.group.ConfirmClocks(t.Context(), "battery"); !errors.As(err, &failed) || failed.Code != CodeNotLeader {
+		if _, err := follower.group.ConfirmClocks(t.Context(), wallet.Meta{Actor: "operator", Reason: "battery"}); !errors.As(err, &failed) || failed.Code != CodeNotLeader {
 			t.Errorf("at a follower: %v", err)
 		}
 		for range 2 {
-			res, err := leader.group.ConfirmClocks(t.Context(), "battery")
+			res, err := leader.group.ConfirmClocks(t.Context(), wallet.Meta{Actor: "operator", Reason: "battery"})
 			if off := time.Until(time.UnixMilli(res.TimeMS)) - year; err != nil || off.Abs() > time.Second {
 				t.Fatalf("confirmed: %v, and shard time is off by %s", err, off)
 			}

@@ -2,6 +2,7 @@ package consensus
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/edgereel/edgereel/wallet"
@@ -13,7 +14,8 @@ import (
 // depend on those reports. A voter that is downgraded afterwards stops at the first
 // entry or snapshot of the newer version.
 //
-// A new shard activates its version in the entry that creates it; see proposer.opening.
+// A new shard activates its version in the entry that creates it; see proposer.opening. No leader
+// is ready below Config.MinVersion, which needs fewer voters; see VersionPoll.
 
 // Interval and timeout for polling the voters' ledger versions.
 const (
@@ -29,42 +31,50 @@ func (p *proposer) upgrade(ctx context.Context) {
 	}
 	p.term.buildsAskedAt = time.Now()
 	p.group.wg.Go(func() {
+		version, _ := p.askBuilds(ctx)
 		select {
-		case p.term.builds <- p.askBuilds(ctx):
+		case p.term.builds <- version:
 		default:
 		}
 	})
 }
 
-// askBuilds returns the newest version that all voters support, or 0 if any of them
-// does not respond or there is no way to ask.
-func (p *proposer) askBuilds(ctx context.Context) uint8 {
+// askBuilds returns the result of a [VersionPoll], or 0 if there is no way to ask.
+func (p *proposer) askBuilds(ctx context.Context) (allowed uint8, older string) {
 	if p.cfg.LedgerVersion == nil {
-		return 0
+		return 0, ""
 	}
 	ctx, cancel := context.WithTimeout(ctx, buildsTimeout)
 	defer cancel()
 	voters := p.group.Voters()
-	answers := make(chan uint8, len(voters))
-	asked := 0
-	for _, v := range voters {
-		if v == p.cfg.Node {
-			continue
-		}
-		asked++
-		p.group.wg.Go(func() {
-			version, err := p.cfg.LedgerVersion(ctx, v)
-			if err != nil {
-				version = 0
+	return VersionPoll{
+		Members: voters, Voters: voters, Floor: p.cfg.MinVersion, Newest: wallet.Version,
+		Ask: func(ctx context.Context, voter string) (uint8, error) {
+			if voter == p.cfg.Node {
+				return wallet.Version, nil
 			}
-			answers <- version
-		})
+			return p.cfg.LedgerVersion(ctx, voter)
+		},
+	}.Run(ctx)
+}
+
+// reachFloor activates at least Config.MinVersion before a new leader is ready. If a voter has an
+// older build, it gets the leadership instead, because it can still serve the shard.
+func (p *proposer) reachFloor(ctx context.Context, term uint64) error {
+	if p.version() >= p.cfg.MinVersion {
+		return nil
 	}
-	known := wallet.Version
-	for range asked {
-		known = min(known, <-answers)
+	version, older := p.askBuilds(ctx)
+	if version != 0 {
+		return p.enter(term, []wallet.Op{p.activation(version)}, 0)
 	}
-	return known
+	var transfer error
+	if older != "" {
+		transfer = p.handOver(older)
+	}
+	refusal := BelowFloor(older)
+	p.cfg.Logger.Warn("leader not ready", "shard", p.cfg.Shard, "term", term, "error", errors.Join(refusal, transfer))
+	return refusal
 }
 
 // activate raises the shard's active ledger version.
@@ -93,7 +103,11 @@ func (p *proposer) logActivation(before uint8) {
 }
 
 func (p *proposer) activation(version uint8) wallet.Op {
-	return &wallet.Activate{Meta: wallet.Meta{Actor: p.cfg.Node, Reason: "all voters know it"}, Version: version}
+	reason := "all voters know it"
+	if version == p.cfg.MinVersion {
+		reason = "a majority of the voters know it"
+	}
+	return &wallet.Activate{Meta: wallet.Meta{Actor: p.cfg.Node, Reason: reason}, Version: version}
 }
 
 // version returns the active ledger version. While this replica leads, only the

@@ -22,6 +22,15 @@ func (n *Node) currentVoters() (voters []config.Peer) {
 	return voters
 }
 
+func (n *Node) otherVoters() (names []string) {
+	for _, voter := range n.currentVoters() {
+		if voter.Node != n.cfg.Node {
+			names = append(names, voter.Node)
+		}
+	}
+	return names
+}
+
 // farthestRTT returns the round trip to the farthest connected voter.
 func (n *Node) farthestRTT() (farthest time.Duration) {
 	for _, voter := range n.currentVoters() {

@@ -6,7 +6,6 @@ import (
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/gamelogic/meter"
 	"github.com/edgereel/edgereel/testkit/loopback"
 	"github.com/edgereel/edgereel/testkit/tier"
 )
@@ -22,7 +21,6 @@ func TestMoveRelease_ModuleNotSpread(t *testing.T) {
 	loopback.Simulate(t, func(t *testing.T) {
 		c := newCluster(t)
 		first := c.nodes[0].Registry().State().Releases(releaseGame)[0]
-		must(t, c.nodes[1].AwaitMeter(t.Context(), meter.Version)) // all nodes are of this build
 		wasm, digest := rebuilt(t, releaseGame, "nowhere")
 		c.push(t, first, digest, wasm)
 		c.move(t, 1, "approved")

@@ -6,6 +6,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/consensus"
+	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/leader"
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/node/releases"
@@ -35,11 +36,6 @@ func (n *Node) GiveRegistryTo(ctx context.Context, voter string) error {
 func (n *Node) Builds(shard uint32, game string) (b wallet.GameBuilds) {
 	n.replicas.Get(shard).Group.View(func(sh *wallet.Shard) { b, _ = sh.BuildsOf(game) })
 	return b
-}
-
-// AwaitMeter says why modules that a version of the meter charges have to wait.
-func (n *Node) AwaitMeter(ctx context.Context, version uint16) error {
-	return n.distribution().AwaitMeter(ctx, version)
 }
 
 // Pins reports whether this node's replica of a shard needs a module.
@@ -88,3 +84,10 @@ func (n *Node) ReadDirectory(ctx context.Context, shard uint32) error {
 
 // OnClose adds a component that Close stops first.
 func (n *Node) OnClose(stop func() error) { n.onClose("test", stop) }
+
+// Recover is RecoverFrom for a single survivor. It returns the recovered groups and the
+// directory with the old data.
+func Recover(cfg config.Config, cluster string, segmentRecords uint32) (taken []GroupRemains, kept string, err error) {
+	r, err := RecoverFrom(context.Background(), cfg, cluster, RecoverOptions{SegmentRecords: segmentRecords})
+	return r.Groups, r.Kept, err
+}

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"encoding/json"
-	"fmt"
 	"os"
 	"strings"
 	"testing"
@@ -76,7 +75,6 @@ func TestHiddenPrizes(t *testing.T) {
 			c.testSecretsAfterTheRound(t, c.enter(t, c.operator, &edgereelv1.LaunchRequest{Currency: "EUR", Game: games[0].Manifest.ID, Mode: "demo"}), games[0])
 		})
 		loopback.Step(t, "a brand's auditor", func(t *testing.T) { c.testAuditorWaitsForTheRound(t, games[2].Manifest.ID) })
-		loopback.Step(t, "exposed releases", c.testExposedReleases)
 		loopback.Step(t, "honest games", func(t *testing.T) { c.testWithholdsNothing(t, "ember-vault", "comet-spins", honest.Manifest.ID) })
 	})
 }
@@ -202,22 +200,4 @@ func (c launchCluster) testWithholdsNothing(t *testing.T, games ...string) {
 			t.Errorf("%s returned %v", game, step)
 		}
 	}
-}
-
-func (c launchCluster) testExposedReleases(t *testing.T) {
-	expect := func(games ...string) {
-		t.Helper()
-		poll.Until(t, fmt.Sprintf("only %q to be exposed", games), time.Minute, func() bool {
-			text := returns(t, "", edgereelv1connect.NewClusterServiceClient(c.client(0, c.operator)).Status, &edgereelv1.StatusRequest{WithMetrics: true}).GetMetrics()
-			for _, game := range games {
-				if !strings.Contains(text, `edgereel_draws_exposed{game="`+game+`"`) {
-					return false
-				}
-			}
-			return strings.Count(text, "edgereel_draws_exposed{") == len(games)
-		})
-	}
-	expect("prize-0", "prize-1")
-	retried(t, c.studio(t, 0).MoveRelease, &edgereelv1.MoveReleaseRequest{Game: "prize-0", Version: "1.0.0", To: "retired", Person: "ben", Reason: "test"})
-	expect("prize-1")
 }

@@ -105,7 +105,7 @@ func TestUpgrade_AnAddedShardStaysWithAHeldCluster(t *testing.T) {
 			}
 		}
 		added := placement.Shard{ID: 2, Slots: []int{1}}
-		want(added, 1)
+		want(added, wallet.MinVersion)
 		want(placement.Shard{ID: 1}, wallet.Version)
 		must(t, os.Remove(hold))
 		want(added, wallet.Version)

@@ -104,6 +104,7 @@ type Node struct {
 	files           *identity.FileWatcher
 	roster          *members.Roster
 	hold            *members.Hold
+	floor           *members.Floor
 	cluster         *members.Service
 	history         *history.Service
 	tallies         *catalog.Tallies
@@ -140,6 +141,8 @@ type Node struct {
 	registry    *registry.Service
 	draws       *draws.Policy
 	registryLog *plain.Group
+	// registryMachine holds the state of the registry, and exists before its service.
+	registryMachine *registry.Machine
 	// registryAtStart is the state that the registry's replica was opened with.
 	registryAtStart replica.State
 	releases        *releases.Service
@@ -225,14 +228,18 @@ func New(ctx context.Context, opts Options) (*Node, error) {
 	n := &Node{
 		opts: opts, cfg: opts.Config, tel: opts.Telemetry, log: opts.Telemetry.Log, now: opts.Now, clock: clustertime.New(opts.Now),
 		replicas: replica.NewSet(), cores: consensus.NewCores(runtime.GOMAXPROCS(0)), times: leader.NewTimes(),
-		restarting: make(chan struct{}), closed: make(chan struct{}),
+		restarting: make(chan struct{}), closed: make(chan struct{}), registryMachine: registry.NewMachine(),
 	}
 	n.placement = placement.NewView(placement.Resolve(&n.cfg, nil))
 	n.maxWait.Store(int64(n.cfg.Traffic.MaxWait()))
 	n.tel.Metrics.UseClock(n.now)
 	n.restart = sync.OnceFunc(func() { close(n.restarting) })
 	n.disk = &repair.Disk{Dir: n.cfg.Data, FreeBytes: opts.FreeBytes, Log: n.log}
-	n.hold = &members.Hold{DataDir: n.cfg.Data, Groups: &n.groups, ApprovalsUnchosen: func() bool { return n.approvals().Unchosen() }}
+	n.hold = &members.Hold{
+		DataDir: n.cfg.Data, Groups: &n.groups, Registry: n.registryMachine.State,
+		ApprovalsUnchosen: func() bool { return n.approvals().Unchosen() }, IsNew: func() bool { return n.store.Boot() == 1 },
+	}
+	n.floor = &members.Floor{Registry: n.registryMachine.State, Log: n.log}
 	n.ctx, n.cancel = context.WithCancelCause(context.WithoutCancel(ctx))
 	for _, start := range []func() error{
 		n.startSecrets, n.startStore, n.startTransport, n.startAdmission, n.startPlacement, n.startMembership, n.startReplicaManager,
@@ -291,9 +298,9 @@ func (n *Node) Group(shard uint32) *consensus.Group {
 	return nil
 }
 
-// RegistryActivated reports whether this node's copy of the registry follows the newest rules of
-// this build. Like [Node.Group], it is meant for simulations.
-func (n *Node) RegistryActivated() bool { return n.registry.State().Activated() }
+// RegistryActivated reports whether this node's copy of the registry follows the newest rules that
+// the node allows. Like [Node.Group], it is meant for simulations.
+func (n *Node) RegistryActivated() bool { return n.registry.State().Rules() >= n.hold.MaxRules() }
 
 // Status returns this node's view of the cluster.
 func (n *Node) Status(ctx context.Context, req *edgereelv1.StatusRequest) (*edgereelv1.StatusResponse, error) {

@@ -81,13 +81,6 @@ func RemainsFrom(cfg config.Config, opts RecoverOptions) ([]GroupRemains, error)
 	return publicRemains(groups), err
 }
 
-// Recover is RecoverFrom for a single survivor. It returns the recovered groups and the
-// directory with the old data.
-func Recover(cfg config.Config, cluster string, segmentRecords uint32) (taken []GroupRemains, kept string, err error) {
-	r, err := RecoverFrom(context.Background(), cfg, cluster, RecoverOptions{SegmentRecords: segmentRecords})
-	return r.Groups, r.Kept, err
-}
-
 // RecoverFrom makes a stopped node the only voter of a new cluster after the old
 // cluster has permanently lost its quorum (PROTOCOL 22). For each Raft group, it uses
 // the surviving replica with the most recent log and checks that this replica starts.

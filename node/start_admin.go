@@ -64,6 +64,7 @@ func (n *Node) watchReadiness() {
 		Roster: n.roster, Witness: peers.Witness{Mesh: n.mesh, RPC: n.rpc}, Ready: n.tel.Health.Ready, Log: n.log,
 	}
 	u.Register()
+	n.tel.Health.Ready.Check("release", n.floor.Check)
 	n.runUntilClose("readiness without replicas", u.Run)
 	n.tel.Health.Started()
 }

@@ -19,7 +19,7 @@ const profilesTimeout = time.Second
 func (n *Node) startBrands() *brands.Store {
 	store := &brands.Store{
 		Cluster: n.cfg.Cluster, IsCopy: n.isCopy, AreaEpoch: n.fence.AreaEpoch, Node: n.cfg.Node, Registry: n.registry, InShards: n.profilesInShards, Configured: n.cfg.Operators, Now: n.clock.Now,
-		MaxStakeMinor: n.cfg.Limits.MaxStakeMinor, Stakes: catalog.StakeLimits(n.cfg.Limits), LedgerVersion: n.lowestActiveVersion, Returns: n.bestReturns(),
+		MaxStakeMinor: n.cfg.Limits.MaxStakeMinor, Stakes: catalog.StakeLimits(n.cfg.Limits), Returns: n.bestReturns(),
 		RecountPots: n.pots.Recount, InReplicas: n.profileInReplicas, Placement: n.newestPlacement, FrontEnds: &brands.FrontEnds{Open: n.blobs.Open},
 		AwaitPinned: n.distribution().AwaitPinned,
 	}
@@ -34,16 +34,6 @@ func (n *Node) startBrands() *brands.Store {
 
 func (n *Node) bestReturns() brands.Returns {
 	return (&review.BestPlay{Blobs: n.blobs, Fetch: n.releases.Ensure}).Returns
-}
-
-func (n *Node) lowestActiveVersion() uint8 {
-	lowest := wallet.Version
-	for _, r := range n.servingReplicas() {
-		if head := r.Group.Status().Head; head.Version > 1 { // a shard that is being added starts at version 1
-			lowest = min(lowest, head.Version)
-		}
-	}
-	return lowest
 }
 
 // profilesInShards reads the local replicas. A voter without any asks the leaders.

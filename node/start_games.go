@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -25,7 +26,6 @@ import (
 	"github.com/edgereel/edgereel/node/telemetry"
 	"github.com/edgereel/edgereel/storage/blobs"
 	"github.com/edgereel/edgereel/transport"
-	"github.com/edgereel/edgereel/wallet"
 )
 
 // Raft settings of the registry, which changes every few seconds if it has jackpots, and rarely otherwise.
@@ -37,41 +37,41 @@ const (
 // startRegistry starts the registry service. On a voter of the registry it also opens
 // the replica.
 func (n *Node) startRegistry() error {
-	machine := registry.NewMachine()
 	cfg := registry.Config{
-		Node: n.cfg.Node, Voters: n.cfg.Registry.Voters, Presumed: n.presumedVoters, Machine: machine, Mesh: n.rpc, Now: n.clock.Now, Rand: n.opts.Rand, Logger: n.log,
-		OnJackpotStep: n.opts.OnJackpotStep, AwaitTime: n.clock.Await,
+		Node: n.cfg.Node, Voters: n.cfg.Registry.Voters, Presumed: n.presumedVoters, Machine: n.registryMachine, Mesh: n.rpc, Now: n.clock.Now, Rand: n.opts.Rand, Logger: n.log,
+		OnJackpotStep: n.opts.OnJackpotStep, AwaitTime: n.clock.Await, CheckFloor: n.floor.Check,
 	}
 	if n.cfg.Registry.Join || slices.Contains(cfg.Voters, n.cfg.Node) {
 		started := make(chan struct{}) // the replica can be elected before the service exists
 		defer close(started)
-		opening := func(ctx context.Context) {
-			if <-started; n.registry != nil {
-				n.registry.Opening(ctx)
+		opening := func(ctx context.Context) error {
+			if <-started; n.registry == nil {
+				return errors.New("the registry did not start")
 			}
+			return n.registry.Opening(ctx)
 		}
-		if err := n.openRegistryLog(machine, opening); err != nil {
+		if err := n.openRegistryLog(opening); err != nil {
 			return err
 		}
-		cfg.Group, cfg.Members, cfg.LedgerVersion, cfg.Rules = n.registryLog, n.registryMembers, n.peers.LedgerVersion, n.peers.RegistryRules
+		cfg.Group, cfg.Members, cfg.Rules = n.registryLog, n.registryMembers, n.peers.RegistryRules
 	}
 	var err error
 	if n.registry, err = registry.New(cfg); err != nil {
 		return fmt.Errorf("start the registry: %w", err)
 	}
 	n.onClose("registry", n.registry.Close)
-	n.draws = draws.New(n.registry)
+	n.draws = draws.New(n.registry.State)
 	n.runUntilClose("draw algorithm", func(ctx context.Context) { n.draws.Run(ctx, n.registryCaughtUp) })
 	return nil
 }
 
-func (n *Node) openRegistryLog(machine *registry.Machine, opening func(context.Context)) (err error) {
+func (n *Node) openRegistryLog(opening func(context.Context) error) (err error) {
 	log := n.log.With("group", replica.RegistryGroup)
 	timers := peers.RegistryTimers(&n.cfg, n.store)
 	timers.SnapshotEntries, timers.TrailingEntries = registrySnapshotEntries, registryTrailingEntries
 	n.registryLog, n.registryAtStart, err = n.manager.OpenRegistry(n.cfg.Registry.Voters, n.cfg.Registry.Join, func() plain.Config {
 		return plain.Config{
-			Name: "registry", Node: n.cfg.Node, Timers: timers, Transport: n.raftTransport(replica.RegistryGroup), Machine: machine,
+			Name: "registry", Node: n.cfg.Node, Timers: timers, Transport: n.raftTransport(replica.RegistryGroup), Machine: n.registryMachine,
 			Healthy: n.peers.Up, Opening: opening, Logger: log, RaftLogger: telemetry.HCLog(log, "raft"),
 		}
 	})
@@ -190,19 +190,7 @@ func (n *Node) startReleases() {
 // startAlarms starts testing the rounds of the shards that this node leads.
 func (n *Node) startAlarms() {
 	n.runUntilClose("RTP alarms", func(ctx context.Context) { n.alarms.Run(ctx, n.registryCaughtUp) })
-	if n.cfg.HasRole(config.RoleVoter) { // an edge has no reports
-		n.runUntilClose("exposed draws", func(ctx context.Context) { n.secrecy.Watch(ctx, n.tel.Metrics.DrawsExposed) })
-	}
 	n.forEachReplica("overpayment tests", func(ctx context.Context, r *replica.Replica) { n.alarms.Follow(ctx, r.Shard, r.Group.Leads, r.Journal) })
-}
-
-// exposesDraws reports whether a node, as a leader, may send the secrets of a module's open rounds.
-func (n *Node) exposesDraws(node string, module wallet.Hash) bool {
-	if node == n.cfg.Node {
-		return false
-	}
-	member, _ := n.gossip.Member(node)
-	return !member.WithholdsDraws && n.secrecy.Hides(module)
 }
 
 // registryCaughtUp reports whether the registry has replayed its log, or was fetched from a voter.
@@ -234,8 +222,7 @@ func (n *Node) startCanary() error {
 func (n *Node) distribution() catalog.Distribution {
 	return catalog.Distribution{
 		Config: &n.cfg, Replicas: n.replicas, Roster: n.roster, Peers: n.peers, Releases: n.releases, Blobs: n.blobs, Now: n.now,
-		Placement:       n.placement.Now,
-		TablesActivated: func() bool { return n.registry.State().KeepsAlarms() }, // both came with the same rules
+		Placement: n.placement.Now,
 	}
 }
 
@@ -249,10 +236,10 @@ func (n *Node) newStudioService() (*catalog.StudioService, error) {
 		Blobs: n.blobs, Fetch: n.releases.Ensure, Dir: filepath.Join(n.cfg.Data, datadir.ChecksDir), Log: n.log,
 	}
 	p, err := push.New(push.Config{
-		Blobs: n.blobs, Registry: n.registry, Gate: gate, FloorRTP: n.cfg.Limits.FloorRTP, MarginRTP: n.cfg.Limits.RTPMargin, AwaitMeter: n.distribution().AwaitMeter,
-		Quota: push.QuotaOf(n.cfg.Limits), Fetch: n.releases.Ensure, AwaitTables: n.distribution().AwaitTables, AwaitRevisions: n.distribution().AwaitRevisions,
-		Background: &push.Background{Node: n.cfg.Node, Budget: n.cfg.ReleaseChecks.Budget(), Progress: runner.Progress},
-		Rand:       n.opts.Rand, Now: n.now, Logger: n.log, LedgerVersion: n.lowestActiveVersion,
+		Blobs: n.blobs, Registry: n.registry, Gate: gate, FloorRTP: n.cfg.Limits.FloorRTP, MarginRTP: n.cfg.Limits.RTPMargin,
+		Quota: push.QuotaOf(n.cfg.Limits), Fetch: n.releases.Ensure, AwaitTables: n.distribution().AwaitTables,
+		Background: push.Background{Node: n.cfg.Node, Budget: n.cfg.ReleaseChecks.Budget(), Progress: runner.Progress},
+		Rand:       n.opts.Rand, Now: n.now, Logger: n.log,
 	})
 	if err != nil {
 		return nil, err

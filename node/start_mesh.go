@@ -181,15 +181,7 @@ func (n *Node) startMembership() error {
 }
 
 func (n *Node) watchMTU(ctx context.Context) {
-	voters := func() (names []string) {
-		for _, voter := range n.currentVoters() {
-			if voter.Node != n.cfg.Node {
-				names = append(names, voter.Node)
-			}
-		}
-		return names
-	}
-	watch := links.MTUWatch{Peers: voters, Probe: n.mesh.DropsFullPackets, Report: n.tel.Metrics.MTUTooSmall, Interval: 5 * n.opts.MeshIdle, Log: n.log}
+	watch := links.MTUWatch{Peers: n.otherVoters, Probe: n.mesh.DropsFullPackets, Report: n.tel.Metrics.MTUTooSmall, Interval: 5 * n.opts.MeshIdle, Log: n.log}
 	watch.Run(ctx)
 }
 

@@ -34,10 +34,8 @@ func (n *Node) startTrees(pruner *retention.Service) {
 			Peers:  func(ctx context.Context, request []byte) []byte { return n.fetchRoots(ctx, r.Shard, request) },
 			Gaps:   func() []tree.Gap { return n.gaps(r.Shard) },
 			AddGap: func(ctx context.Context, gap tree.Gap) error { return n.addGap(ctx, r.Shard, gap) },
-			Report: func(failing bool) { // before the activation, no checkpoint is expected
-				n.tel.Metrics.TreeFailing(r.Shard, failing && n.registry.State().KeepsCheckpointKeys())
-			},
-			Log: n.log.With("shard", r.Shard),
+			Report: func(failing bool) { n.tel.Metrics.TreeFailing(r.Shard, failing) },
+			Log:    n.log.With("shard", r.Shard),
 		})
 		n.trees.Store(r, t)
 		defer n.trees.Delete(r)

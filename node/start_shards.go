@@ -2,7 +2,6 @@ package node
 
 import (
 	"context"
-	"errors"
 	"path/filepath"
 	"time"
 
@@ -111,6 +110,7 @@ func (n *Node) startShards() error {
 	}
 	n.runEndpoints()
 	followPlacement()
+	n.runUntilClose("version floor", func(ctx context.Context) { n.floor.Run(ctx, n.otherVoters, n.peers.LedgerVersion) })
 	n.startReleases()
 	n.startAlarms()
 	n.runUntilClose("jackpots", n.pots.Run)
@@ -123,7 +123,7 @@ func (n *Node) groupConfig(shard placement.Shard, compare *consensus.CompareConf
 		Cluster: n.cfg.Cluster, RecoveredFrom: n.recovered.Cluster, RecoveredEpoch: n.recovered.Epoch,
 		Node: n.cfg.Node, HomeOf: n.roster.HomeOf(shard.ID), StandIn: n.standIn,
 		Timers: peers.Timers(&n.cfg, n.store), Transport: n.raftTransport(shard.ID), QueueSize: n.cfg.Limits.Queue, Cores: n.cores, Load: &n.load,
-		Peers: n.peers, Up: n.peers.Up, Witness: peers.Witness{Mesh: n.mesh, RPC: n.rpc}, LedgerVersion: n.allowedVersion(shard),
+		Peers: n.peers, Up: n.peers.Up, Witness: peers.Witness{Mesh: n.mesh, RPC: n.rpc}, LedgerVersion: n.allowedVersion(shard), MinVersion: wallet.MinVersion,
 		Compare: compare, Bootstrap: n.games.Bootstrap, Observer: observer{n.cfg.Node, n.tel.Metrics, n.router, n.roster},
 		Now: n.now, Rand: n.opts.Rand, Logger: n.log, RaftLogger: telemetry.HCLog(n.log.With("shard", shard.ID), "raft"),
 	}
@@ -131,6 +131,7 @@ func (n *Node) groupConfig(shard placement.Shard, compare *consensus.CompareConf
 
 // allowedVersion returns a shard's consensus.Config.LedgerVersion. An added shard also asks the
 // first shard's leader, because its own voters may all be new nodes that know of no held upgrade.
+// Without that leader, it allows only the floor.
 func (n *Node) allowedVersion(shard placement.Shard) func(context.Context, string) (uint8, error) {
 	return func(ctx context.Context, voter string) (uint8, error) {
 		version, err := n.peers.LedgerVersion(ctx, voter)
@@ -139,20 +140,23 @@ func (n *Node) allowedVersion(shard placement.Shard) func(context.Context, strin
 		}
 		switch first := n.roster.LeaderOf(n.cfg.Shards[0].ID); first {
 		case "":
-			return 0, errors.New("the first shard has no leader")
+			return min(version, wallet.MinVersion), nil
 		case n.cfg.Node, voter:
 			return version, nil
 		default:
 			limit, err := n.peers.LedgerVersion(ctx, first)
-			return min(version, limit), err
+			if err != nil {
+				limit = wallet.MinVersion
+			}
+			return min(version, limit), nil
 		}
 	}
 }
 
 // leadsAsLastResort reports whether some players would have to wait if this node led. Its replicas
-// say so when they are asked to take over, which voters of earlier releases also respect.
+// say so when they are asked to take over.
 func (n *Node) leadsAsLastResort() bool {
-	return n.releases.Loading() || n.health.HasDeadLink() || n.disk.Full()
+	return n.releases.Loading() || n.health.HasDeadLink() || n.disk.Full() || n.floor.Check() != nil
 }
 
 // newLeaderService returns the service that handles a shard's calls while this node leads it.
@@ -160,7 +164,7 @@ func (n *Node) newLeaderService(r *replica.Replica, keys *keyfiles.Keeper) (serv
 	service = leader.New(leader.Config{
 		Node: n.cfg.Node, Shard: r.Shard, Group: r.Group, Journal: r.Journal, FindKeys: keys.Find, Modules: n.releases, PreviewDraws: n.opts.PreviewDraws,
 		Seeds: n.keys, Directory: n.keys, Metrics: n.tel.Metrics, Now: time.Now, ClusterNow: n.clock.Now, Rand: n.opts.Rand, Logger: n.log,
-		MaxStakeMinor: n.cfg.Limits.MaxStakeMinor, Freeze: r.Group.Freeze, ConfirmClocksAs: r.Group.ConfirmClocksAs, FarthestRTT: n.farthestRTT,
+		MaxStakeMinor: n.cfg.Limits.MaxStakeMinor, Freeze: r.Group.Freeze, ConfirmClocks: r.Group.ConfirmClocks, FarthestRTT: n.farthestRTT,
 		Tokens: n.keys, ByToken: n.approvals().ByToken, CasinoWallet: n.casinoWallet, OpenIdentity: n.keys.OpenIdentity,
 		Backlogged: r.Group.Backlogged, MaxWait: func() time.Duration { return time.Duration(n.maxWait.Load()) },
 		Fetch: n.releases.Want, Times: n.times, Suspended: n.alarms.Suspended, ReplacedBy: n.fence.ReplacedBy,

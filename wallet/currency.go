@@ -5,10 +5,6 @@ import (
 	"slices"
 )
 
-// CurrencyTableVersion would change if the exponent of a built-in currency did. Each wallet
-// stores the exponent that it was opened with, so no table changes what an amount means.
-const CurrencyTableVersion = 1
-
 // versionCurrencies is the first ledger version in which operators have currencies of their own.
 const versionCurrencies = 7
 

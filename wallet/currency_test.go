@@ -17,7 +17,7 @@ func TestCurrencies_NeedVersion7(t *testing.T) {
 	w, open := newWorld(t), &wallet.OpenWallet{Operator: operator, Currency: "MZN", Wallet: walletID(1)}
 	w.refused(wallet.NotApplied, wallet.CodeUnknownCurrency, &wallet.Activate{Version: 6}, open)
 	w.refused(wallet.NotAppliedRetryable, wallet.CodeUnsupportedVersion, withCurrencies(operator, 1, tether))
-	w.must(withCurrencies(operator, 1, tether).AtVersion6(), &wallet.Activate{Version: 7}, open)
+	w.must(withCurrencies(operator, 1), &wallet.Activate{Version: 7}, open)
 	if !slices.IsSorted(wallet.CurrencyCodes()) {
 		t.Error("the table is not sorted")
 	}

@@ -110,3 +110,40 @@ func EncodeResult(r *Result) []byte {
 	r.encode(w)
 	return w.b
 }
+
+// Users returns the sorted names of the games that use a module, either as a current
+// build or in an open round. It may read every wallet.
+func (s *Shard) Users(digest Hash) []string {
+	set := map[string]struct{}{}
+	for name, g := range s.games {
+		if slices.ContainsFunc(s.inPlay(&g.release), func(b *Build) bool { return b.Digest == digest }) {
+			set[name] = struct{}{}
+		}
+	}
+	if p := s.pins[digest]; p != nil && p.rounds > 0 {
+		s.eachAccount(func(a *account) {
+			for _, ses := range a.sessions {
+				if ses.round != nil && ses.round.digest == digest {
+					set[ses.game] = struct{}{}
+				}
+			}
+		})
+	}
+	return slices.Sorted(maps.Keys(set))
+}
+
+// eachAccount calls fn for every wallet. Wallets are sorted by id since version 3, and
+// unordered before.
+func (s *Shard) eachAccount(fn func(*account)) {
+	for _, a := range s.accounts {
+		fn(a)
+	}
+	_ = s.wallets.ascend(func(id ID, b []byte) error {
+		a := &account{id: id}
+		if err := a.unpack(b, s.names.list); err != nil {
+			return err
+		}
+		fn(a)
+		return nil
+	})
+}

@@ -118,8 +118,6 @@ func FuzzMoney(f *testing.F) {
 		x, y := big.NewInt(a), big.NewInt(b)
 		got, err := wallet.Add(a, b)
 		sameAs(t, "add", got, err, new(big.Int).Add(x, y))
-		got, err = wallet.Sub(a, b)
-		sameAs(t, "sub", got, err, new(big.Int).Sub(x, y))
 		if a < 0 {
 			if _, err := wallet.Mul(a, uint64(b)); err == nil {
 				t.Errorf("multiplied the negative amount %d", a)

@@ -85,7 +85,7 @@ func TestJackpot_CapRuleRefusals(t *testing.T) {
 	w.refused(wallet.NotAppliedRetryable, wallet.CodeUnsupportedVersion, profile)
 	w.refused(wallet.NotAppliedRetryable, wallet.CodeUnsupportedVersion, reads(1, 0, 0))
 	w.refused(wallet.NotApplied, wallet.CodeInvalid, w.needing(id, 1, 1000))
-	w.must(profile.AtVersion8(), &wallet.Activate{Version: 9})
+	w.must(profile.WithPools(func(p *wallet.JackpotPool) { p.CapRule = 0 }), &wallet.Activate{Version: 9})
 	w.setPools(cappedPool())
 	for _, op := range []wallet.Op{
 		w.drawn(spin(id, 1, 1, 100), outcome{}, grand), w.needing(id, 1, 999), w.needing(id, 1, 13_000),
@@ -154,9 +154,6 @@ func TestJackpot_CapRule3NeedsVersion10(t *testing.T) {
 	w, id, _ := cappedWorld(t)
 	profile := &wallet.Operator{Operator: operator, Settings: &wallet.OperatorSettings{Revision: 50, Jackpots: []wallet.JackpotPool{equalSharesPool()}}}
 	w.refused(wallet.NotAppliedRetryable, wallet.CodeUnsupportedVersion, profile)
-	if older := profile.AtVersion9(); wallet.VersionOf(older) != 9 || older.Jackpots()[0].CapRule != wallet.CapRuleShard {
-		t.Errorf("version 9 gets %+v", older.Settings)
-	}
 	w.must(reads(1e9, 0, 0), &wallet.Activate{Version: 10})
 	w.refused(wallet.NotApplied, wallet.CodeInvalid, w.needing(id, 1, 13_000)) // the activation changes no rule
 	w.setPools(equalSharesPool())

@@ -192,7 +192,7 @@ func TestJackpot_InvalidPoolsAreRefused(t *testing.T) {
 	w := newWorld(t)
 	profile := &wallet.Operator{Operator: operator, Settings: &wallet.OperatorSettings{Revision: 1, Jackpots: []wallet.JackpotPool{goldPool()}}}
 	w.refused(wallet.NotAppliedRetryable, wallet.CodeUnsupportedVersion, &wallet.Activate{Version: 7}, profile)
-	w.must(profile.AtVersion7(), &wallet.Activate{Version: 8})
+	w.must(&wallet.Operator{Operator: operator, Settings: &wallet.OperatorSettings{Revision: 1}}, &wallet.Activate{Version: 8})
 	for want, spoil := range map[string]func(*wallet.JackpotPool){
 		"its id":       func(p *wallet.JackpotPool) { p.ID = "go ld" },
 		"currency":     func(p *wallet.JackpotPool) { p.Currency = "" },

@@ -30,6 +30,10 @@ import (
 //     It reserves undone debits, and recognises the calls that an operator repeats after a restore.
 const Version uint8 = 12
 
+// MinVersion is the oldest ledger version at which a shard serves calls. Entries and snapshots of
+// earlier versions are only replayed.
+const MinVersion uint8 = 11
+
 // versionReleases is the first ledger version with the Release operation and with
 // statistics on each build's rounds.
 const versionReleases = 2

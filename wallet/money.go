@@ -18,15 +18,6 @@ func Add(a, b int64) (int64, error) {
 	return c, nil
 }
 
-// Sub subtracts b from a, both in minor units.
-func Sub(a, b int64) (int64, error) {
-	c := a - b
-	if b != 0 && (c < a) != (b > 0) {
-		return 0, ErrOverflow
-	}
-	return c, nil
-}
-
 // Mul multiplies a non-negative amount by a non-negative integer.
 func Mul(a int64, n uint64) (int64, error) {
 	if a < 0 {

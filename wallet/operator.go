@@ -84,20 +84,6 @@ func (o *Operator) ForShards() *Operator {
 	return o.WithPools(func(p *JackpotPool) { p.DisplayNames = nil })
 }
 
-// AtVersion9 returns a copy of the profile without an area, and with the cap rule that ledger version 9 knows.
-func (o *Operator) AtVersion9() *Operator {
-	old := o.WithPools(func(p *JackpotPool) { p.CapRule = min(p.CapRule, CapRuleShard) })
-	if old.Settings != nil {
-		old.Settings.Area = nil
-	}
-	return old
-}
-
-// AtVersion8 returns a copy of the profile without the fields that ledger version 8 lacks.
-func (o *Operator) AtVersion8() *Operator {
-	return o.WithPools(func(p *JackpotPool) { p.CapRule, p.DisplayNames = 0, nil })
-}
-
 // WithPools returns a copy of the profile in which change has been applied to each pool.
 func (o *Operator) WithPools(change func(*JackpotPool)) *Operator {
 	next := *o
@@ -109,31 +95,6 @@ func (o *Operator) WithPools(change func(*JackpotPool)) *Operator {
 		}
 	}
 	return &next
-}
-
-// AtVersion7 returns a copy of the profile without the fields that ledger version 7 lacks.
-func (o *Operator) AtVersion7() *Operator {
-	old := *o
-	if o.Settings != nil {
-		old.Settings = new(*o.Settings)
-		old.Settings.Rules.GameSwitchMS, old.Settings.Catalogue = 0, o.Settings.Catalogue.withoutPins()
-		old.Settings.Jackpots, old.Settings.JackpotCluster = nil, ""
-	}
-	return &old
-}
-
-// AtVersion6 returns a copy of the profile without the fields that ledger version 6 lacks.
-func (o *Operator) AtVersion6() *Operator {
-	old := o.AtVersion7()
-	if o.Settings != nil {
-		old.Settings.Currencies, old.Settings.ZoneOffsets, old.Settings.SeamlessCluster = nil, nil, ""
-		rules := &old.Settings.Rules
-		rules.ConfirmIncreases, rules.CostLimits = false, slices.Clone(rules.CostLimits)
-		for i := range rules.CostLimits {
-			rules.CostLimits[i].HigherRoundCostMinor = 0
-		}
-	}
-	return old
 }
 
 func (o *Operator) apply(s *Shard) (*Result, error) {

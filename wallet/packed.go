@@ -111,22 +111,6 @@ func (s *Shard) save() {
 	s.wallets.put(s.work.id, s.pack.b) // last, because it overwrites the bytes that s.work aliases
 }
 
-// eachAccount calls fn for every wallet. Wallets are sorted by id since version 3, and
-// unordered before.
-func (s *Shard) eachAccount(fn func(*account)) {
-	for _, a := range s.accounts {
-		fn(a)
-	}
-	_ = s.wallets.ascend(func(id ID, b []byte) error {
-		a := &account{id: id}
-		if err := a.unpack(b, s.names.list); err != nil {
-			return err
-		}
-		fn(a)
-		return nil
-	})
-}
-
 // The high bits of a packed wallet's exponent byte flag its optional fields, which
 // follow the open sessions. A wallet without optional fields has the same encoding as
 // in version 3, so adding a field does not require repacking existing wallets.

@@ -138,24 +138,3 @@ func (s *Shard) Pinned() []Hash {
 	}
 	return slices.SortedFunc(maps.Keys(set), compareHash)
 }
-
-// Users returns the sorted names of the games that use a module, either as a current
-// build or in an open round. It may read every wallet.
-func (s *Shard) Users(digest Hash) []string {
-	set := map[string]struct{}{}
-	for name, g := range s.games {
-		if slices.ContainsFunc(s.inPlay(&g.release), func(b *Build) bool { return b.Digest == digest }) {
-			set[name] = struct{}{}
-		}
-	}
-	if p := s.pins[digest]; p != nil && p.rounds > 0 {
-		s.eachAccount(func(a *account) {
-			for _, ses := range a.sessions {
-				if ses.round != nil && ses.round.digest == digest {
-					set[ses.game] = struct{}{}
-				}
-			}
-		})
-	}
-	return slices.Sorted(maps.Keys(set))
-}

@@ -18,17 +18,6 @@ func (c *OperatorCatalogue) hasPins() bool {
 	return c != nil && slices.ContainsFunc(c.Games, func(g OfferedGame) bool { return g.Version != "" })
 }
 
-func (c *OperatorCatalogue) withoutPins() *OperatorCatalogue {
-	if !c.hasPins() {
-		return c
-	}
-	bare := &OperatorCatalogue{Bets: c.Bets, Games: slices.Clone(c.Games)}
-	for i := range bare.Games {
-		bare.Games[i].Version = ""
-	}
-	return bare
-}
-
 // PinnedModule returns the module that a pin to a version selects, and reports whether it takes
 // new rounds.
 func (s *Shard) PinnedModule(game, version string) (Hash, bool) {

@@ -20,13 +20,3 @@ func (s *Shard) AreaEpoch() uint32 {
 func (s *Shard) tokenGeneration(a *account) uint64 {
 	return uint64(s.AreaEpoch())<<tokenEpochShift + a.tokens()
 }
-
-// AtVersion10 returns a copy of the profile without the fields that ledger version 10 lacks.
-func (o *Operator) AtVersion10() *Operator {
-	old := *o
-	if o.Settings != nil {
-		old.Settings = new(*o.Settings)
-		old.Settings.SeamlessEpoch = 0
-	}
-	return &old
-}

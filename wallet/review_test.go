@@ -9,15 +9,6 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-func TestSub_Range(t *testing.T) {
-	if got, err := wallet.Sub(-1, math.MinInt64); err != nil || got != math.MaxInt64 {
-		t.Errorf("-1 - MinInt64 = %d, %v", got, err)
-	}
-	if _, err := wallet.Sub(0, math.MinInt64); !errors.Is(err, wallet.ErrOverflow) {
-		t.Errorf("0 - MinInt64: %v", err)
-	}
-}
-
 // The wallets of two operators may together hold more than 64 bits; whether
 // that was reported used to hang on the order of a map.
 func TestShard_Sums_BeyondOneSide(t *testing.T) {

@@ -50,8 +50,8 @@ type Config struct {
 	// changes.
 	Healthy func(node string) bool
 	// Opening runs on a new leader that has applied its log, and may submit commands. The leader
-	// is ready when it returns, so it must not wait long.
-	Opening func(context.Context)
+	// is ready when it returns nil, so it must not wait long. After an error it runs again.
+	Opening func(context.Context) error
 
 	Logger     *slog.Logger
 	RaftLogger hclog.Logger
@@ -232,12 +232,10 @@ func (g *Group) Snapshot() error {
 	return nil
 }
 
-// Resign transfers leadership before a planned shutdown. It does nothing if this
+// ResignTo transfers leadership before a planned shutdown. It does nothing if this
 // replica is not the leader or is the only voter. New commands wait during the
 // transfer, so that none ends with an unknown outcome.
-func (g *Group) Resign() error { return g.ResignTo() }
-
-// ResignTo is like Resign, but transfers only to one of the given voters. An empty list allows any.
+// It transfers only to one of the given voters. An empty list allows any.
 func (g *Group) ResignTo(voters ...string) error {
 	if g.raft.State() != raft.Leader {
 		return nil

@@ -281,7 +281,7 @@ func TestGroup_LosesLeader(t *testing.T) {
 		}
 		w.net.Rejoin(old.name)
 		w.agree([]string{"one", "two"})
-		must(t, next.group.Resign())
+		must(t, next.group.ResignTo())
 		w.leader(next.name)
 	})
 }

@@ -14,6 +14,9 @@ import (
 // readyPoll is how often a new leader checks whether it is ready, or retries its barrier.
 const readyPoll = 2 * time.Millisecond
 
+// openingRetry is the pause after Config.Opening has failed.
+const openingRetry = 250 * time.Millisecond
+
 // Leads reports whether this replica is a ready leader, as [consensus.Group.Leads] does.
 func (g *Group) Leads() bool { return g.elected() && g.readyTerm.Load() == g.raft.CurrentTerm() }
 
@@ -64,8 +67,9 @@ func (g *Group) openTerms(ctx context.Context) {
 				wait.For(ctx, readyPoll)
 				continue
 			}
-			if g.cfg.Opening != nil {
-				g.cfg.Opening(ctx)
+			if g.cfg.Opening != nil && g.cfg.Opening(ctx) != nil {
+				wait.For(ctx, openingRetry)
+				continue
 			}
 			g.readyTerm.Store(term)
 		}

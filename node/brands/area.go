@@ -97,18 +97,11 @@ func (s *Store) hasOperatorWithoutArea() bool {
 // areaWarnings returns what the creator of an operator should know in a cluster with areas. A
 // retry of the request gets the same warnings.
 func (s *Store) areaWarnings(o *wallet.Operator, req *edgereelv1.SetBrandRequest) []string {
-	if !req.GetCreate() || s.Placement == nil || s.Placement().Areas == nil {
+	if !req.GetCreate() || s.Placement == nil || s.Placement().Areas == nil || o.Area() != nil {
 		return nil
 	}
-	otherInArea := func(other *wallet.Operator) bool { return other.Operator != o.Operator && other.Area() != nil }
-	switch {
-	case o.Area() == nil:
-		return []string{fmt.Sprintf("%s has no area, so its launches, new wallets and blocks will always need every area that holds a founding shard; "+
-			"to avoid that, create a brand with --area instead, which needs the command of v0.7.0 or later", o.Operator)}
-	case !slices.ContainsFunc(s.Registry.State().Operators(), otherInArea):
-		return []string{"the verifiers of v0.6.0 and older cannot read the ledger once a brand has an area, so tell all of the cluster's auditors to use a later release"}
-	}
-	return nil
+	return []string{o.Operator + " has no area, so its launches, new wallets and blocks will always need every area that holds a founding shard; " +
+		"to avoid that, create a brand with --area instead"}
 }
 
 // CreateConfigured creates the operators that node.yaml gives an area, and returns once they exist or

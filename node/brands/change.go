@@ -95,7 +95,9 @@ func (s *Store) changed(current *wallet.Operator, req *edgereelv1.SetBrandReques
 	assign(&next.MinCycleMS, req.MinCycleMs)
 	assign(&next.SecondApprover, req.SecondApprover)
 	assign(&set.TimeZone, req.TimeZone)
-	s.setLimitRules(current, next, req)
+	if req.TimeZone != nil {
+		next.Settings.ZoneOffsets = zoneOffsets(req.GetTimeZone())
+	}
 	assign(&set.AbandonedAfterMS, req.AbandonedAfterMs)
 	assign(&set.RealityCheckIntervalMS, req.RealityCheckIntervalMs)
 	if len(req.GetFrameOrigins()) > 0 {
@@ -122,17 +124,6 @@ func (s *Store) changed(current *wallet.Operator, req *edgereelv1.SetBrandReques
 		err = checkStakeRanges(next, req.GetCurrencies())
 	}
 	return next, cmp.Or(checkTimeZone(req.GetTimeZone()), err)
-}
-
-// setLimitRules stores the offsets of a new time zone. Before ledger version 7, a time zone and
-// a built-in profile set only what version 6 can store.
-func (s *Store) setLimitRules(current, next *wallet.Operator, req *edgereelv1.SetBrandRequest) {
-	switch supported := s.AtLedger7() || wallet.VersionOf(current) >= 7; {
-	case supported && req.TimeZone != nil:
-		next.Settings.ZoneOffsets = zoneOffsets(req.GetTimeZone())
-	case !supported && req.GetProfileName() != "":
-		next.Settings.Rules = next.AtVersion6().Settings.Rules
-	}
 }
 
 func assign[T any](field, value *T) {

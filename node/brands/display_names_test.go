@@ -73,12 +73,3 @@ func TestOvertake_KeepsDisplayNames(t *testing.T) {
 		t.Errorf("the registry has %+v: %v", got.Settings, err)
 	}
 }
-
-func TestCommit_WarnsOnceThatOldVerifiersCannotReadAPool(t *testing.T) {
-	const rulesOfV040 = 4
-	s := storeWithRules(rulesOfV040)
-	first, second := commitTiers(t, s, namedTier("mini", ""), ""), commitTiers(t, s, namedTier("mini", "Klein"), "")
-	if !strings.Contains(fmt.Sprint(first.Warnings()), "verifiers of v0.4.0") || len(second.Warnings()) > 0 {
-		t.Errorf("the warnings are %q, and then %q", first.Warnings(), second.Warnings())
-	}
-}

@@ -160,7 +160,7 @@ func (s *Store) changeWarnings(current, next *wallet.Operator, req *edgereelv1.S
 	}
 	warnings = append(warnings, displayNameWarnings(current, next)...)
 	if req.GetJackpots() != nil && hasDisplayNames(next.Jackpots()) && !hasDisplayNames(jackpot.PoolsFrom(req.GetJackpots().GetPools())) {
-		warnings = append(warnings, "the tiers keep their display names, because the request has none: to remove them all, use the command of v0.7.0 or newer, or set remove_display_names")
+		warnings = append(warnings, "the tiers keep their display names, because the request has none: to remove them all, set remove_display_names")
 	}
 	switch {
 	case len(next.Jackpots()) == 0:

@@ -56,8 +56,8 @@ func (s *Store) CommitLanguage(ctx context.Context, c Change) (*edgereelv1.SetBr
 		return nil, invalid(err)
 	}
 	all := s.List(ctx)
-	if !s.Registry.State().KeepsLanguages() { // also at a node that has restarted, and knows no operator yet
-		return nil, api.Refuse("not_activated", "language files need ledger version 9")
+	if s.Registry.State().Seq() == 0 {
+		return nil, api.Refuse("registry_unavailable", "this node has not read the registry yet")
 	}
 	i := slices.IndexFunc(all, func(o *wallet.Operator) bool { return o.Operator == c.Operator })
 	if i < 0 {

@@ -3,8 +3,6 @@ package brands
 import (
 	"context"
 	"errors"
-	"regexp"
-	"slices"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/wallet"
@@ -45,19 +43,4 @@ func (s *Store) areaEpoch() uint32 {
 // holdsOutbox reports whether any shard must not call a seamless operator's wallet.
 func (s *Store) holdsOutbox(o *wallet.Operator) bool {
 	return o.Seamless() && (o.Settings.SeamlessCluster != s.Cluster || o.Settings.SeamlessEpoch < s.areaEpoch())
-}
-
-// anyCurrencyVersion is the first ledger version that no node of v0.7.0 can follow.
-const anyCurrencyVersion = 11
-
-var threeLetters = regexp.MustCompile(`^[A-Z]{3}$`)
-
-// versionOfCurrencies returns the ledger version that a seamless operator's currencies need, or 0. Nodes
-// up to v0.7.0 read no balance with over six decimals, and refuse to change an operator with another form of code.
-func versionOfCurrencies(o *wallet.Operator) uint8 {
-	isNew := func(c wallet.OperatorCurrency) bool { return c.Exponent > 6 || !threeLetters.MatchString(c.Code) }
-	if o.Seamless() && slices.ContainsFunc(o.Currencies(), isNew) {
-		return anyCurrencyVersion
-	}
-	return 0
 }

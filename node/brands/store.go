@@ -20,7 +20,6 @@ import (
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/node/shards/placement"
@@ -53,8 +52,6 @@ type Store struct {
 	// MaxStakeMinor and Stakes are the stake limits in node.yaml.
 	MaxStakeMinor int64
 	Stakes        []wallet.StakeLimit
-	// LedgerVersion returns the lowest active version among this node's shards. It may be nil.
-	LedgerVersion func() uint8
 	// IsCopy reports whether the cluster is a test copy. It may be nil.
 	IsCopy func() bool
 	// AreaEpoch returns the epoch of the latest restore of an area, or 0. It may be nil.
@@ -148,9 +145,7 @@ func (c Committed) EnforcedBy(held *wallet.Operator) bool {
 // Commit stores a change in the registry and returns the resulting profile. A request that
 // changes nothing succeeds at any revision, so it is safe to retry.
 func (s *Store) Commit(ctx context.Context, c Change) (_ Committed, err error) {
-	if s.Registry.CatchUp(ctx); !s.Registry.State().AtLedger6() {
-		return Committed{}, api.Refuse("not_activated", "managing operators needs ledger version 6")
-	}
+	s.Registry.CatchUp(ctx)
 	var inShards *wallet.Operator
 	if s.Registered(c.Operator) == nil {
 		if inShards, err = c.ReadShards(ctx); err != nil {
@@ -179,11 +174,8 @@ func (s *Store) Commit(ctx context.Context, c Change) (_ Committed, err error) {
 		if err != nil || next == stored {
 			return Committed{Profile: next, warnings: &warnings, unchanged: true}, err
 		}
-		if err := s.checkVersion(next); err != nil {
-			return Committed{}, err
-		}
 		unpinned := removedPins(cmp.Or(stored, inShards), next)
-		warnings = slices.Concat(warnings, unpinWarnings(unpinned), s.verifierWarnings(stored, next))
+		warnings = slices.Concat(warnings, unpinWarnings(unpinned))
 		err = s.submit(ctx, c, registry.Op{
 			Person: c.Holder, Actor: c.Holder, Reason: printable(next.Reason),
 			PutOperator: &registry.PutOperator{Profile: wallet.EncodeOp(next), Replaces: stored.Revision(), Summary: summary(c.Request, unpinned)},
@@ -198,30 +190,6 @@ func (s *Store) Commit(ctx context.Context, c Change) (_ Committed, err error) {
 			return Committed{}, api.Refuse("registry_unavailable", "other changes to the operator kept committing first")
 		}
 	}
-}
-
-// AtLedger7 reports whether this node's shards have activated ledger version 7. s may be nil.
-func (s *Store) AtLedger7() bool {
-	return s != nil && (s.LedgerVersion == nil || s.LedgerVersion() >= 7)
-}
-
-// checkVersion refuses a profile that some voter could not decode or serve.
-func (s *Store) checkVersion(profile *wallet.Operator) error {
-	needed := max(wallet.VersionOf(profile), versionOfCurrencies(profile))
-	if !s.Registry.State().CanStore(profile) || needed > 6 && s.LedgerVersion != nil && s.LedgerVersion() < needed {
-		return api.Refuse("not_activated", "these settings need ledger version %d", needed)
-	}
-	return nil
-}
-
-// verifierWarnings reports the first use of ledger version 8 in a cluster whose auditors may still use
-// v0.4.0. Shards decide by those settings, so they cannot stay out of the journals. stored may be nil.
-func (s *Store) verifierWarnings(stored, next *wallet.Operator) []string {
-	const version = 8
-	if s.Registry.State().DrawAlgorithm() != gamelogic.AlgorithmHMACChaCha20 || wallet.VersionOf(next) < version || stored != nil && wallet.VersionOf(stored) >= version {
-		return nil
-	}
-	return []string{"the verifiers of v0.4.0 cannot read jackpots, pins or game_switch_ms, so tell the cluster's auditors to use a later release"}
 }
 
 // submit commits an operation within the operator's quota.

@@ -33,15 +33,12 @@ func TestZoneOffsets_AgreeWithPackageTime(t *testing.T) {
 	}
 }
 
-func TestChanged_ZoneAndProfileWorkBeforeAndAfterActivation(t *testing.T) {
-	for _, version := range []uint8{6, 7} {
-		s := &Store{LedgerVersion: func() uint8 { return version }}
-		next, err := s.changed(&wallet.Operator{Operator: "acme"}, &edgereelv1.SetBrandRequest{ProfileName: "GB", TimeZone: new("Europe/London")})
-		if err != nil || wallet.VersionOf(next) != version || wallet.VersionOf(next.AtVersion6()) != 6 {
-			t.Fatalf("version %d: got %+v, %v", version, next, err)
-		}
-		if offer, _ := next.HighestOffer("any", "GBP"); version == 7 && (offer.Bets.MaxRoundCostMinor != 500 || !next.Settings.Rules.ConfirmIncreases) {
-			t.Errorf("the GB profile is %+v", next.Settings.Rules)
-		}
+func TestChanged_SetsTheZoneAndTheProfile(t *testing.T) {
+	next, err := (&Store{}).changed(&wallet.Operator{Operator: "acme"}, &edgereelv1.SetBrandRequest{ProfileName: "GB", TimeZone: new("Europe/London")})
+	if err != nil || next.Settings.ZoneOffsets == nil {
+		t.Fatalf("got %+v, %v", next, err)
+	}
+	if offer, _ := next.HighestOffer("any", "GBP"); offer.Bets.MaxRoundCostMinor != 500 || !next.Settings.Rules.ConfirmIncreases {
+		t.Errorf("the GB profile is %+v", next.Settings.Rules)
 	}
 }

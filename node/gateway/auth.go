@@ -36,15 +36,6 @@ type Keys interface {
 	Issuer() *token.Issuer
 }
 
-type fixedKeys struct {
-	token.Verifier
-
-	issuer *token.Issuer
-}
-
-func (fixedKeys) Revoked(*token.Claims) bool { return false }
-func (k fixedKeys) Issuer() *token.Issuer    { return k.issuer }
-
 // ClaimsOf returns the token claims of the call that ctx belongs to.
 // They are empty if the call did not come through a gateway.
 func ClaimsOf(ctx context.Context) token.Claims {

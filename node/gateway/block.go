@@ -96,18 +96,11 @@ func (o blocker) order(ctx context.Context, player string, allowUnknown bool, or
 	}
 	at := o.decidingShard(shards, newest)
 	home := shards[at]
-	switch {
-	case errs[at] != nil:
+	if errs[at] != nil {
 		return nil, errs[at]
-	case !found[at].GetIndependentBlocks():
-		if proto.Size(order.GetChange()) != 0 {
-			return nil, needsIndependentBlocks("a block with an id or a term, or a self-exclusion,")
-		}
-		order.Change = nil
-	default:
-		if err := o.catchUp(ctx, home, player, order, found[at], newest); err != nil {
-			return nil, err
-		}
+	}
+	if err := o.catchUp(ctx, home, player, order, found[at], newest); err != nil {
+		return nil, err
 	}
 	order.Unsigned = admitted(ctx).unsigned() && mayWeaken(order)
 	decided := &edgereelv1.FindPlayerResponse{}
@@ -171,10 +164,6 @@ func checkUnknownPlayer(player string, allowed bool) error {
 		return invalid("the player %q has leading or trailing whitespace, or a non-printable character", player)
 	}
 	return nil
-}
-
-func needsIndependentBlocks(what string) error {
-	return api.Refuse("unsupported_version", "%s needs ledger version 6", what)
 }
 
 // repairOrder copies a shard's records without using the request's idempotency key.

@@ -98,7 +98,7 @@ func (d *directoryBatcher) join(shard uint32, req *edgereelv1.FindPlayerRequest)
 	return batch, uint32(len(batch.requests) - 1)
 }
 
-// send leaves a batch without results if it fails, as it does at a leader of v0.5.0. The caller
+// send leaves a batch without results if it fails. The caller
 // learns the cause by repeating the block of one player.
 func (d *directoryBatcher) send(ctx context.Context, shard router.Shard, batch *directoryBatch) {
 	defer close(batch.done)

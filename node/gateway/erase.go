@@ -17,9 +17,6 @@ func (p protection) ErasePlayer(ctx context.Context, req *edgereelv1.ErasePlayer
 	if err := checkPlayer(req.GetPlayer()); err != nil {
 		return nil, err
 	}
-	if !p.cfg.Brands.AtLedger7() {
-		return nil, api.Refuse("not_activated", "erasing a player needs ledger version 7")
-	}
 	b, err := (&operators{p.Gateway}).newBlocker(ctx)
 	if err != nil {
 		return nil, err

@@ -31,7 +31,6 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/api/signing"
-	"github.com/edgereel/edgereel/api/token"
 	"github.com/edgereel/edgereel/node/brands"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/jackpots"
@@ -73,16 +72,12 @@ type Config struct {
 	// FarthestRTT returns the round trip to the farthest connected voter. It may be nil.
 	FarthestRTT func() time.Duration
 	// Relay may be nil on a voter.
-	Relay  Relay
-	Tokens token.Verifier
+	Relay Relay
 	// ReplicaRelay may be nil on a node that has a replica of every shard.
 	ReplicaRelay ReplicaRelay
-	// Issuer is nil on a node without a token signing key, which cannot issue access
-	// tokens. Directory is nil on a node without the player directory's key, which
-	// cannot open wallets.
-	Issuer    *token.Issuer
+	// Directory is nil on a node without the player directory's key, which cannot open wallets.
 	Directory Directory
-	// Keys, if set, replaces Tokens and Issuer and allows keys to rotate at run time.
+	// Keys verifies and issues tokens.
 	Keys Keys
 	// Upgrade and Trust may be nil.
 	Upgrade edgereelv1connect.UpgradeServiceHandler
@@ -144,9 +139,8 @@ type Config struct {
 	PageURL func(operator, game, moduleDigest string) string
 	// Revision returns the live revision of a module's release, or "". It may be nil.
 	Revision func(game, moduleDigest string) string
-	// ExposesDraws reports whether a node that leads a shard may send what it should keep secret
-	// about a module's open rounds. It may be nil.
-	ExposesDraws func(node string, module wallet.Hash) bool
+	// CheckFloor, if set, returns an error while this node runs among voters that are too old for its calls.
+	CheckFloor func() error
 	// AllowedOrigins lists the origins of the web pages that may call the API.
 	AllowedOrigins []string
 	RatePerSecond  float64
@@ -186,9 +180,6 @@ type Gateway struct {
 
 // New makes a gateway.
 func New(cfg Config) *Gateway {
-	if cfg.Keys == nil {
-		cfg.Keys = fixedKeys{cfg.Tokens, cfg.Issuer}
-	}
 	g := &Gateway{cfg: cfg, watches: newWatches()}
 	g.startLimits()
 	g.server = g.serve()
@@ -202,7 +193,7 @@ func (g *Gateway) Handler() http.Handler { return g.handler }
 
 // serve registers the public services.
 func (g *Gateway) serve() *connect.Server {
-	server := connect.NewServer(g.count, api.Effects(), g.recoverPanic, g.authorize(), g.endRevoked, g.relayToVoter, g.relayToReplica, g.noteCalls)
+	server := connect.NewServer(g.count, api.Effects(), g.recoverPanic, g.authorize(), g.refuseBelowFloor, g.endRevoked, g.relayToVoter, g.relayToReplica, g.noteCalls)
 	edgereelv1connect.RegisterPlayerServiceHandler(server, &players{g})
 	edgereelv1connect.RegisterOperatorServiceHandler(server, &operators{g})
 	edgereelv1connect.RegisterProtectionServiceHandler(server, protection{g})

@@ -86,7 +86,7 @@ func newDoor(t *testing.T, change func(*gateway.Config)) *door {
 		t.Fatal(err)
 	}
 	cfg := gateway.Config{
-		Node: "n", Router: d.shards, Tokens: keys.Verifier("test", clock), Issuer: &d.issuer, Directory: directory,
+		Node: "n", Router: d.shards, Keys: &fixedKeys{keys.Verifier("test", clock), &d.issuer}, Directory: directory,
 		Games: func() []gateway.Game { return []gateway.Game{{ID: "g", Enabled: true}} }, Replica: func(uint32) gateway.Replica { return nil },
 		Audit: edgereelv1connect.UnimplementedAuditServiceHandler{}, Cluster: edgereelv1connect.UnimplementedClusterServiceHandler{},
 		PageURL:       func(_, _, _ string) string { return "https://games.example/" },
@@ -228,7 +228,7 @@ func TestUnforeseenError_StaysHere(t *testing.T) {
 // TestWithoutKeys: a node that holds neither the directory's key nor a signing
 // key sends callers elsewhere and asks no shard.
 func TestWithoutKeys(t *testing.T) {
-	d := newDoor(t, func(cfg *gateway.Config) { cfg.Issuer, cfg.Directory, cfg.Burst = nil, nil, 10 })
+	d := newDoor(t, func(cfg *gateway.Config) { cfg.Keys.(*fixedKeys).issuer, cfg.Directory, cfg.Burst = nil, nil, 10 })
 	d.refuse(t, "OperatorService/OpenWallet", d.operator(t), `{"player":"p","currency":"EUR","homeRegion":"eu"}`, 503, "not_applied_retryable: not_here")
 	d.refuse(t, "OperatorService/IssuePlayerToken", d.operator(t), `{"player":"p","wallet":"`+euWallet+`","ttlSeconds":"5"}`, 503, "not_applied_retryable: not_here")
 	if len(d.shards.asked) != 0 {
@@ -267,3 +267,13 @@ func TestOpenWallet_DrawsAtHome(t *testing.T) {
 		}
 	}
 }
+
+// fixedKeys are keys that never rotate and revoke no token.
+type fixedKeys struct {
+	token.Verifier
+
+	issuer *token.Issuer
+}
+
+func (*fixedKeys) Revoked(*token.Claims) bool { return false }
+func (k *fixedKeys) Issuer() *token.Issuer    { return k.issuer }

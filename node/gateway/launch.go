@@ -82,7 +82,7 @@ func (l launches) Launch(ctx context.Context, req *edgereelv1.LaunchRequest) (*e
 	issuer.Now = func() time.Time { return now }
 	code, err := issuer.Launched(by.Operator, launch, checked.GetTokenGeneration(), launchCodeTTL)
 	if len(code) > maxTokenBytes {
-		// This needs the URLs, the casino's token and several ids to be near their limits. v0.4.0 accepted that.
+		// This needs the URLs, the casino's token and several ids to be near their limits.
 		l.cfg.Logger.WarnContext(ctx, "a launch code has no space for the casino's token, so its bets use the stored one; shorten lobby_url", "operator", by.Operator)
 		launch.SealedCasinoToken = nil
 		code, err = issuer.Launched(by.Operator, launch, checked.GetTokenGeneration(), launchCodeTTL)

@@ -43,11 +43,6 @@ func (g *Gateway) startLimits() {
 	g.SetLimits(g.cfg.RatePerSecond, g.cfg.Burst, g.cfg.Traffic)
 }
 
-// SetRate changes the rate limit per token owner and refills all buckets.
-func (g *Gateway) SetRate(perSecond float64, burst int) {
-	g.SetLimits(perSecond, burst, g.limits.settings.Load().Traffic)
-}
-
 // SetLimits is like SetRate, and also replaces Config.Traffic.
 func (g *Gateway) SetLimits(perSecond float64, burst int, t config.Traffic) {
 	t = t.WithDefaults(config.DefaultQueue)

@@ -5,7 +5,6 @@ import (
 	"context"
 	"slices"
 
-	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 )
 
@@ -28,9 +27,6 @@ func (p protection) MatchPlayers(ctx context.Context, req *edgereelv1.MatchPlaye
 	}
 	found, _, errs := eachShard[edgereelv1.MatchPlayersResponse](ctx, someShards{&operators{p.Gateway}, directory.Shards()}, req)
 	if err := cmp.Or(errs...); err != nil {
-		if api.DetailOf(err).GetCode() == "unknown_procedure" { // retrying would only delay an exclusion
-			return nil, api.RefuseWithHint("unknown_procedure", "Finish the rolling upgrade.", "a shard's leader runs a release that cannot compare player ids")
-		}
 		return nil, err
 	}
 	for i, match := range res.GetMatches() {

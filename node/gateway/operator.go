@@ -59,8 +59,7 @@ func (o *operators) OpenWallet(ctx context.Context, req *edgereelv1.OpenWalletRe
 		return nil, noCandidate
 	}
 	err = o.routeTo(ctx, directory.Of(int(lookup[0])), claim, claimed)
-	// A leader at v0.1.0 has no such lookup, and refuses it as invalid.
-	if noCandidate != nil && (err == nil && claimed.GetWallet() == "" || api.DetailOf(err).GetCode() == string(wallet.CodeInvalid)) {
+	if noCandidate != nil && err == nil && claimed.GetWallet() == "" {
 		return nil, noCandidate
 	}
 	if err != nil {
@@ -190,11 +189,7 @@ func (o *operators) belongs(ctx context.Context, held *edgereelv1.Wallet, player
 	}
 	for range 2 { // the first shard may only redirect
 		claimed := &edgereelv1.ClaimResponse{}
-		err := o.routeTo(ctx, shard, ask, claimed)
-		if api.DetailOf(err).GetCode() == string(wallet.CodeInvalid) {
-			return nil // v0.1.0 has no such lookup or check, so accept the wallet
-		}
-		if err != nil {
+		if err := o.routeTo(ctx, shard, ask, claimed); err != nil {
 			return err
 		}
 		if keeps := directory.Of(int(claimed.GetSlot())); keeps.ID != shard.ID {

@@ -8,7 +8,6 @@ import (
 	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/node/brands"
 	"github.com/edgereel/edgereel/node/leader"
-	"github.com/edgereel/edgereel/storage/blobs"
 	"github.com/edgereel/edgereel/transport/connlimit"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -141,17 +140,9 @@ func (p *players) LookUpStep(ctx context.Context, req *edgereelv1.LookUpStepRequ
 	return p.routeStep(ctx, req)
 }
 
-// routeStep returns a step's response. During an upgrade, it withholds what an earlier leader does not.
 func (p *players) routeStep(ctx context.Context, req walletRequest) (*edgereelv1.PlayResponse, error) {
 	res := &edgereelv1.PlayResponse{}
-	err := p.route(ctx, req, res)
-	if res.GetRoundOpen() && res.GetDrawsDigest() != "" && p.cfg.ExposesDraws != nil {
-		module, malformed := blobs.ParseDigest(res.GetModuleDigest())
-		if malformed != nil || p.cfg.ExposesDraws(res.GetPosition().GetNode(), wallet.Hash(module)) {
-			leader.WithholdDraws(res)
-		}
-	}
-	return res, err
+	return res, p.route(ctx, req, res)
 }
 
 func (p *players) CloseSession(ctx context.Context, req *edgereelv1.CloseSessionRequest) (*edgereelv1.CloseSessionResponse, error) {

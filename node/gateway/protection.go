@@ -27,13 +27,8 @@ func (p protection) ListBlocks(ctx context.Context, req *edgereelv1.ListBlocksRe
 		return nil, err
 	}
 	found, _, errs := eachShard[edgereelv1.FindPlayerResponse](ctx, someShards{&operators{p.Gateway}, directory.Shards()}, &edgereelv1.FindPlayerRequest{Player: req.GetPlayer()})
-	for i, err := range errs {
-		if err != nil {
-			return nil, err
-		}
-		if found[i].GetBlocks() == nil {
-			return nil, needsIndependentBlocks("listing blocks")
-		}
+	if err := cmp.Or(errs...); err != nil {
+		return nil, err
 	}
 	res := &edgereelv1.ListBlocksResponse{Blocks: activeBlocks(newestCopy(found, errs))}
 	for _, w := range walletsOf(found, errs) {
@@ -53,8 +48,6 @@ func (p protection) SignOut(ctx context.Context, req *edgereelv1.SignOutRequest)
 		return nil, invalid("key must have 1 to 64 bytes, and reason at most 256")
 	case p.cfg.Directory == nil:
 		return nil, absent("the directory of players")
-	case !p.cfg.Brands.AtLedger7():
-		return nil, api.Refuse("not_activated", "signing a player out needs ledger version 7")
 	case req.GetWallet() != "":
 		ask := &edgereelv1.SignOutWalletRequest{Wallet: req.GetWallet(), Key: req.GetKey(), Reason: req.GetReason()}
 		return &edgereelv1.SignOutResponse{Wallets: []string{req.GetWallet()}}, p.route(ctx, ask, &edgereelv1.SignOutResponse{})

@@ -43,7 +43,7 @@ func newRevocable(t *testing.T) (r *revocable, d *door, staff string) {
 	t.Helper()
 	r = &revocable{}
 	d = newDoor(t, func(cfg *gateway.Config) {
-		r.Verifier, cfg.Keys, cfg.Audit, cfg.Studio, cfg.Burst = cfg.Tokens, r, r, r, 1000
+		r.Verifier, cfg.Keys, cfg.Audit, cfg.Studio, cfg.Burst = cfg.Keys.(*fixedKeys).Verifier, r, r, r, 1000
 	})
 	staff, err := d.issuer.Operator("ann", gateway.AllRoles(), time.Hour)
 	if err != nil {

@@ -8,8 +8,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/node/brands"
-	"github.com/edgereel/edgereel/node/gateway"
 	"github.com/edgereel/edgereel/node/leader"
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/wallet"
@@ -53,22 +51,4 @@ func (seamlessRegistry) State() *registry.State {
 	state, _ := registry.NewState().Apply(&registry.Op{Version: int(registry.SupportedRules()), ID: "1", Person: "ann", Found: &registry.Found{}})
 	state, _ = state.Apply(&registry.Op{Version: int(registry.SupportedRules()), ID: "2", Person: "ann", PutOperator: &registry.PutOperator{Profile: profile, Summary: "created"}})
 	return state
-}
-
-// A leader of v0.7.0 says never_seen without searching the rounds, and sets no casino_round.
-func TestLookUpTransaction_DoubtsAnOlderLeader(t *testing.T) {
-	round := strings.Repeat("5f", 16)
-	for _, test := range []struct {
-		registry          brands.Registry
-		casinoRound, want string
-	}{{seamlessRegistry{}, "", "UNKNOWN"}, {seamlessRegistry{}, round, "NEVER_SEEN"}, {emptyRegistry{}, "", "NEVER_SEEN"}} {
-		d := newDoor(t, func(cfg *gateway.Config) { cfg.Brands = &brands.Store{Registry: test.registry} })
-		d.shards.answer = func(res proto.Message) error {
-			proto.Merge(res, &edgereelv1.LookUpTransactionResponse{State: edgereelv1.TransactionState_TRANSACTION_STATE_NEVER_SEEN, CasinoRound: test.casinoRound})
-			return nil
-		}
-		if _, text := d.post(t, "OperatorService/LookUpTransaction", d.operator(t), `{"wallet":"`+euWallet+`","transactionId":"`+round+`-win"}`); !strings.Contains(text, test.want) {
-			t.Errorf("%+v: got %s", test, text)
-		}
-	}
 }

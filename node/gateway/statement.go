@@ -5,7 +5,6 @@ import (
 	"context"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/wallet"
 )
 
 const (
@@ -21,14 +20,7 @@ func (o *operators) LookUpTransaction(ctx context.Context, req *edgereelv1.LookU
 	if n := len(req.GetTransactionId()); n == 0 || n > mostKeyBytes {
 		return nil, invalid("a transaction id must have 1 to %d bytes", mostKeyBytes)
 	}
-	err := o.route(ctx, req, res)
-	// A leader of v0.7.0 or older searches only payments, which a seamless wallet does not have.
-	_, sentToCasino := wallet.ParseCasinoID(req.GetTransactionId())
-	unsearched := res.GetState() == edgereelv1.TransactionState_TRANSACTION_STATE_NEVER_SEEN && res.GetCasinoRound() == ""
-	if sentToCasino && unsearched && o.cfg.Brands.Registered(admitted(ctx).principal.GetOperator()).Seamless() {
-		res.State, res.Meaning = edgereelv1.TransactionState_TRANSACTION_STATE_UNKNOWN, "The shard's leader is too old to search for it. Look for its casino round in the wallet's statement."
-	}
-	return res, err
+	return res, o.route(ctx, req, res)
 }
 
 // GetStatement returns a page of a wallet's operations.

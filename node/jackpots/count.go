@@ -17,11 +17,6 @@ import (
 // MethodReports is the mesh call that returns the counters and claims of the shards that a node leads.
 const MethodReports = "jackpot-reports"
 
-// ServeReports handles a [MethodReports] call that asks for no compression.
-//
-// Deprecated: Use [Service.ServeEncodedReports].
-func (s *Service) ServeReports() ([]byte, error) { return encoding{}.encode(s.cfg.Reports()) }
-
 // ServeEncodedReports handles a [MethodReports] call.
 func (s *Service) ServeEncodedReports(body []byte) ([]byte, error) {
 	var req encoding
@@ -99,16 +94,13 @@ func grown(book jackpot.Book, reports []wallet.JackpotReport) (ahead []wallet.Ja
 	return ahead
 }
 
-// Awards has the registry decide a report's claims, which must begin with the shard's oldest. Until
-// an upgrade from v0.5.0 is activated, it decides only that one. It is safe to retry.
+// Awards has the registry decide a report's claims, which must begin with the shard's oldest.
+// It is safe to retry.
 func (s *Service) Awards(ctx context.Context, report wallet.JackpotReport) ([]jackpot.Award, error) {
 	if !s.isOpen() {
 		if err := s.open(ctx); err != nil {
 			return nil, err
 		}
-	}
-	if !s.cfg.Registry.State().AwardsSeveral() {
-		report.Claims = report.Claims[:1]
 	}
 	report.Counters = slices.DeleteFunc(slices.Clone(report.Counters), func(counter wallet.PotCounter) bool {
 		return !slices.ContainsFunc(report.Claims, func(c wallet.JackpotClaim) bool { return c.Pot == counter.Pot })

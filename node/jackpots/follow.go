@@ -40,7 +40,7 @@ type potsReply struct {
 	Seq   uint64 `json:"seq"`
 	// Pots is omitted unless it is newer than the caller's.
 	Pots registry.Pots `json:"pots,omitzero"`
-	// RecountError says why the requested count failed. A leader of v0.5.0 neither counts nor says so.
+	// RecountError says why the requested count failed.
 	RecountError string `json:"recount_error,omitempty"`
 }
 
@@ -75,11 +75,7 @@ func (s *Service) Recount(ctx context.Context) error {
 	return nil
 }
 
-// ServePots returns this node's pots. An edge gets neither winners nor adjustments.
-func (s *Service) ServePots(body []byte, toVoter bool) ([]byte, error) {
-	return s.servePots(body, toVoter, nil)
-}
-
+// servePots returns this node's pots. An edge gets neither winners nor adjustments.
 func (s *Service) servePots(body []byte, toVoter bool, recountErr error) ([]byte, error) {
 	var req potsRequest
 	if err := json.Unmarshal(body, &req); err != nil {

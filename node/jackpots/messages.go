@@ -12,7 +12,7 @@ import (
 // compressFromBytes spares small replies the cost of compression.
 const compressFromBytes = 32 << 10
 
-// encoding is part of each request. v0.7.0 neither sends nor reads it.
+// encoding is part of each request.
 type encoding struct {
 	AcceptsZstd bool `json:"accepts_zstd,omitzero"`
 }

@@ -85,7 +85,7 @@ func (s *Service) proposeStep(ctx context.Context, p *spin) (res wallet.Result, 
 	if _, err := io.ReadFull(s.cfg.Rand, f.bet[:]); err != nil {
 		return res, notReady(fmt.Errorf("draw the id of a bet: %w", err))
 	}
-	if p.step.GrantID != "" && s.sendsPromoTypes(casino) {
+	if p.step.GrantID != "" && sendsPromoTypes(casino) {
 		f.bet = pam.WithPromoTypes(f.bet)
 	}
 	if mutantStepID {
@@ -106,14 +106,9 @@ func (s *Service) proposeStep(ctx context.Context, p *spin) (res wallet.Result, 
 	return s.openRound(ctx, p, casino, f.bet)
 }
 
-// versionPromoTypes is the first ledger version at which every voter knows [pam.WithPromoTypes].
-const versionPromoTypes = 8
-
-func (s *Service) sendsPromoTypes(casino CasinoWallet) (sends bool) {
-	if link, ok := casino.(interface{ PromoTypes() bool }); ok && link.PromoTypes() {
-		s.cfg.Group.View(func(sh *wallet.Shard) { sends = sh.Head().Version >= versionPromoTypes })
-	}
-	return sends
+func sendsPromoTypes(casino CasinoWallet) bool {
+	link, ok := casino.(interface{ PromoTypes() bool })
+	return ok && link.PromoTypes()
 }
 
 func isCasinoRefusal(err error) bool {

@@ -134,7 +134,7 @@ func (s *Service) playerEntries(ctx context.Context, call *Call, player string) 
 	s.cfg.Group.View(func(sh *wallet.Shard) {
 		res.Blocks, res.BlocksNumber = blockMessages(state.All(legacy), sh.ClockMS()), state.Number
 		res.Blocks.Requests = state.Requests
-		res.IndependentBlocks = sh.Head().Version >= wallet.VersionOf(&wallet.Block{Change: &wallet.BlockChange{}})
+		res.IndependentBlocks = true // a gateway of v0.8.0 refuses self-exclusions without it
 		for _, currency := range sh.CurrencyCodesOf(operator) {
 			if id, ok := sh.Claimed(wallet.Hash(s.cfg.Directory.Lookup(operator, player, currency))); ok {
 				res.Wallets, res.Currencies = append(res.Wallets, id.String()), append(res.Currencies, currency)
@@ -220,16 +220,10 @@ func (s *Service) playerBlock(ctx context.Context, v *wallet.View) (*edgereelv1.
 // confirmClocks makes the shard adopt the current time of its voters' clocks, however
 // far they have jumped.
 func (s *Service) confirmClocks(ctx context.Context, call *Call, req *edgereelv1.ConfirmClocksRequest) (proto.Message, error) {
-	var res wallet.Result
-	var err error
-	switch {
-	case s.cfg.ConfirmClocksAs != nil:
-		res, err = s.cfg.ConfirmClocksAs(ctx, meta(call, req.GetReason()))
-	case s.cfg.ConfirmClocks != nil:
-		res, err = s.cfg.ConfirmClocks(ctx, req.GetReason())
-	default:
-		err = refuse("unknown_procedure", "this shard does not support confirming clocks")
+	if s.cfg.ConfirmClocks == nil {
+		return nil, refuse("unknown_procedure", "this shard does not support confirming clocks")
 	}
+	res, err := s.cfg.ConfirmClocks(ctx, meta(call, req.GetReason()))
 	if err != nil {
 		return nil, err
 	}

@@ -1,7 +1,6 @@
 package leader
 
 import (
-	"bytes"
 	"context"
 
 	"google.golang.org/protobuf/proto"
@@ -36,10 +35,6 @@ func (s *Service) syncOperator(ctx context.Context, call *Call, req *edgereelv1.
 			response.Profile = wallet.EncodeOp(&held)
 		}
 	})
-	// A node of v0.6.0 sends display names, and expects them back.
-	if next != nil && bytes.Equal(response.GetProfile(), wallet.EncodeOp(next.ForShards())) {
-		response.Profile = req.GetProfile()
-	}
 	return response, nil
 }
 

@@ -13,7 +13,7 @@ import (
 	"github.com/edgereel/edgereel/wallet/jackpot"
 )
 
-// errUndecided means that the registry takes one claim at a time, as v0.5.0 does.
+// errUndecided means that the registry has returned no award for a claim.
 var errUndecided = errors.New("the registry has not decided the claim yet")
 
 // payAttempt pays some consecutive claims. Its report also has the unpaid claims before them, so

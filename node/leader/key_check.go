@@ -8,13 +8,6 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// KeyFiles reads the files of the shard's idempotency keys, but not their records. Prefer
-// [Config.FindKeys].
-type KeyFiles interface {
-	// Unused returns the keys that are in none of the files.
-	Unused(files []wallet.KeyFile, keys []wallet.ID) ([]wallet.ID, error)
-}
-
 // maxKeyChecks limits how often a request looks up its keys, if new key files keep overtaking it.
 const maxKeyChecks = 3
 
@@ -28,8 +21,6 @@ func (s *Service) checkKeys(start func(*wallet.Shard) *wallet.KeyCheck) (check *
 	case len(files) == 0 || len(check.Unused) == 0:
 	case s.cfg.FindKeys != nil:
 		err = s.cfg.FindKeys(files, check)
-	case s.cfg.KeyFiles != nil:
-		check.Unused, err = s.cfg.KeyFiles.Unused(files, check.Unused)
 	default:
 		return nil
 	}

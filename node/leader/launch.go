@@ -24,9 +24,6 @@ func (s *Service) checkLaunch(ctx context.Context, call *Call, req *edgereelv1.C
 		Code: req.GetCode(), KeyDigest: binary.BigEndian.Uint64(key[:]), ExpiresMS: req.GetCodeExpiresAtMs(),
 	}
 	res, err := s.commit(ctx, call, id, func(sh *wallet.Shard) (*wallet.Result, error) {
-		if err := CheckLaunchVersion(sh); err != nil {
-			return nil, err
-		}
 		if err := call.own(sh, id); err != nil || redeem.Code == 0 {
 			return nil, err
 		}
@@ -56,15 +53,6 @@ func (s *Service) checkLaunch(ctx context.Context, call *Call, req *edgereelv1.C
 		return nil, err
 	}
 	return &edgereelv1.CheckLaunchResponse{ModuleDigest: module.String(), TokenGeneration: view.Tokens, Position: s.position(&res), LatestCodeMs: latestCodeMS}, nil
-}
-
-// CheckLaunchVersion refuses a launch while the shard could elect a leader that ignores the
-// game in a token.
-func CheckLaunchVersion(sh *wallet.Shard) error {
-	if sh.Head().Version < wallet.VersionOf(&wallet.Redeem{}) {
-		return &wallet.Refusal{Effect: wallet.NotAppliedRetryable, Code: "not_activated", Detail: "games cannot be launched until the upgrade is activated"}
-	}
-	return nil
 }
 
 // checkGame refuses a caller whose token is bound to another game.

@@ -100,8 +100,6 @@ type Config struct {
 	ModuleWait time.Duration
 	// FindKeys completes a check with what the key files hold. It is needed once the shard has any.
 	FindKeys func(files []wallet.KeyFile, check *wallet.KeyCheck) error
-	// KeyFiles is used if FindKeys is nil. Every key in a file then counts as expired.
-	KeyFiles KeyFiles
 	// Freeze returns an immutable view of all wallets. If nil, ListOpenRounds is not
 	// supported.
 	Freeze func() *wallet.Frozen
@@ -109,16 +107,14 @@ type Config struct {
 	ClusterNow func() time.Time
 	// ConfirmClocks makes the shard accept the voters' clocks. If nil, that call is
 	// not supported.
-	ConfirmClocks func(ctx context.Context, reason string) (wallet.Result, error)
-	// ConfirmClocksAs, if set, replaces ConfirmClocks and also records the actor.
-	ConfirmClocksAs func(ctx context.Context, from wallet.Meta) (wallet.Result, error)
+	ConfirmClocks func(ctx context.Context, from wallet.Meta) (wallet.Result, error)
 	// Tokens verifies approvals. If it is nil, they are ignored.
 	Tokens Tokens
 	// ByToken reports whether the cluster requires approvals by token. It cannot lift that
 	// requirement from a shard that has recorded it. It must not block.
 	ByToken func() bool
 	// DrawAlgorithm returns the cluster's algorithm for new seeds, or 0 if it is not known yet. If it
-	// is nil, they get the newest one that the ledger version allows. It must not block.
+	// is nil, they get algorithm 2. It must not block.
 	DrawAlgorithm func() gamelogic.Algorithm
 	// Registered returns an operator's profile in the registry, or nil. Only that copy has the
 	// display names of jackpot tiers. Registered may be nil, and must not block.

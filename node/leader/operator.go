@@ -41,9 +41,7 @@ func (s *Service) claim(ctx context.Context, call *Call, req *edgereelv1.ClaimRe
 	}
 	operator := call.Principal.GetOperator()
 	lookup := wallet.Hash(s.cfg.Directory.Lookup(operator, req.GetPlayer(), req.GetCurrency()))
-	namesPersons := false
 	res, err := s.commit(ctx, call, wallet.ID(lookup[:16]), func(sh *wallet.Shard) (*wallet.Result, error) {
-		namesPersons = sh.Head().Version >= wallet.VersionOf(&wallet.Block{})
 		// A request without a candidate wallet ID only looks the player up, so an operator without
 		// an area may send it to the wrong shard. The response names the slot of the player's
 		// directory entry, which lets the caller find the right shard.
@@ -66,14 +64,10 @@ func (s *Service) claim(ctx context.Context, call *Call, req *edgereelv1.ClaimRe
 		if err != nil {
 			return nil, notReady(err)
 		}
-		claim := &wallet.Claim{
+		return &wallet.Claim{
 			Meta: meta(call, ""), Operator: operator, Currency: req.GetCurrency(), Wallet: candidate, Lookup: lookup,
-			Identity: identity, WrappedKey: wrapped,
-		}
-		if namesPersons {
-			claim.Person = wallet.Hash(s.cfg.Directory.Lookup(operator, req.GetPlayer(), ""))
-		}
-		return claim, nil
+			Identity: identity, WrappedKey: wrapped, Person: wallet.Hash(s.cfg.Directory.Lookup(operator, req.GetPlayer(), "")),
+		}, nil
 	})
 	if err != nil {
 		return nil, err
@@ -128,7 +122,7 @@ func (s *Service) openClaimed(ctx context.Context, call *Call, req *edgereelv1.O
 	keepsEntry := false
 	_, err = s.commit(ctx, call, id, func(sh *wallet.Shard) (*wallet.Result, error) {
 		_, exists := sh.WalletBlock(id)
-		keepsEntry = !exists && req.GetPlayer() != "" && sh.Head().Version >= wallet.VersionOf(&wallet.OpenWallet{Entry: &wallet.EntryCopy{}})
+		keepsEntry = !exists && req.GetPlayer() != ""
 		return nil, nil
 	}, func() (wallet.Op, error) {
 		if keepsEntry {

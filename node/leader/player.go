@@ -98,7 +98,7 @@ func (p *spin) lookUp(sh *wallet.Shard) (committed *wallet.Result, err error) {
 	if err := p.call.loadOwn(in, sh, p.step.Wallet); err != nil {
 		return nil, err
 	}
-	p.step.RequestID = requestDigest(sh, p.requestID)
+	p.step.RequestID = requestDigest(p.requestID)
 	p.evaluation, committed, err = in.PreparePlay(p.step)
 	if refusal, ok := errors.AsType[*wallet.Refusal](err); ok && refusal.Code == wallet.CodeTooFast {
 		if until, seen := p.service.cycles.get(p.step.Wallet); seen { // one wait must satisfy checkCycle too

@@ -12,12 +12,9 @@ import (
 
 const maxRequestIDBytes = 64
 
-var versionRequestIDs = wallet.VersionOf(&wallet.Play{PlayRequest: wallet.PlayRequest{RequestID: 1}})
-
-// requestDigest returns what the journal stores of a request id. It is 0 if there is no id,
-// or if the shard's ledger version cannot store one.
-func requestDigest(sh *wallet.Shard, id string) uint64 {
-	if id == "" || sh.Head().Version < versionRequestIDs {
+// requestDigest returns what the journal stores of a request id. It is 0 if there is no id.
+func requestDigest(id string) uint64 {
+	if id == "" {
 		return 0
 	}
 	sum := sha256.Sum256([]byte(id))
@@ -27,8 +24,8 @@ func requestDigest(sh *wallet.Shard, id string) uint64 {
 // repeatStep responds to a request for a step that is already committed with the result res.
 //
 // A client stakes again after key_reused, so that code needs proof that the step was not the
-// client's own. A missing id proves nothing, because any attempt may have lost its id at a
-// node or shard of an older version (PROTOCOL 7).
+// client's own. A missing id proves nothing, because an attempt need not have one, and
+// early ledger versions stored none (PROTOCOL 7).
 func (s *Service) repeatStep(ctx context.Context, res *wallet.Result, retry wallet.PlayRequest) (proto.Message, error) {
 	op, err := s.stepOp(ctx, res)
 	if err != nil {

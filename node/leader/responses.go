@@ -73,14 +73,14 @@ func (s *Service) stepResponse(ctx context.Context, res *wallet.Result, op walle
 	}
 	response := s.playResponse(res, op)
 	if res.RoundOpen && !closedSince && (s.cfg.HidesDraws == nil || s.cfg.HidesDraws(res.Digest)) {
-		WithholdDraws(response)
+		withholdDraws(response)
 	}
 	return response, nil
 }
 
-// WithholdDraws removes the two fields with which a player could test a guess of a step's draws
+// withholdDraws removes the two fields with which a player could test a guess of a step's draws
 // (PROTOCOL 59). The salt would allow that through the chain hash, which covers the step's record.
-func WithholdDraws(step *edgereelv1.PlayResponse) {
+func withholdDraws(step *edgereelv1.PlayResponse) {
 	step.DrawsDigest = ""
 	if position := step.GetPosition(); position != nil {
 		position.ReceiptSalt = ""

@@ -15,17 +15,6 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// versionSeedsAndStep is the first ledger version whose voters all know draw algorithm 2.
-const versionSeedsAndStep = 8
-
-// newestAlgorithm returns the newest draw algorithm that a shard's ledger version allows.
-func newestAlgorithm(sh *wallet.Shard) gamelogic.Algorithm {
-	if sh.Head().Version >= versionSeedsAndStep {
-		return gamelogic.AlgorithmSeedsAndStep
-	}
-	return gamelogic.AlgorithmHMACChaCha20
-}
-
 func (s *Service) getWallet(ctx context.Context, call *Call, req *edgereelv1.GetWalletRequest) (proto.Message, error) {
 	read := s.read
 	if req.GetCommitNext() {
@@ -62,25 +51,21 @@ func (s *Service) read(ctx context.Context, call *Call, text string) (*wallet.Re
 // cannot choose its seed after seeing the player's seed.
 func (s *Service) commitNext(ctx context.Context, call *Call, text string) (*wallet.Result, error) {
 	var basis wallet.SessionBasis
-	var algorithm gamelogic.Algorithm
 	present := true
 	return s.view(ctx, call, text, func(sh *wallet.Shard) (*wallet.Result, error) {
 		id, err := wallet.ParseID(text)
 		if err == nil {
 			err = call.own(sh, id)
 		}
-		// Older ledger versions cannot fix a seed in advance, so on such a shard the
-		// call only reads the wallet.
-		if err == nil && sh.Head().Version >= wallet.VersionOf(&wallet.CommitSeed{}) {
+		if err == nil {
 			basis, present, err = sh.PrepareCommit(id)
-			algorithm = newestAlgorithm(sh)
 		}
 		return nil, err
 	}, func(id wallet.ID) (wallet.Op, error) {
 		if present {
 			return &wallet.Read{Wallet: id}, nil
 		}
-		seed, _, err := s.drawSeed(id, basis, algorithm)
+		seed, _, err := s.drawSeed(id, basis)
 		if err != nil {
 			return nil, err
 		}
@@ -118,13 +103,11 @@ func (s *Service) openSession(ctx context.Context, call *Call, req *edgereelv1.O
 		return nil, refuse(wallet.CodeInvalid, "%v", err)
 	}
 	var basis wallet.SessionBasis
-	var algorithm gamelogic.Algorithm
 	spans.SetGame(ctx, req.GetGame())
 	siblingsErr := s.askSiblings(ctx, call, id)
 	res, err := s.commitWithRoom(ctx, call, id, func(sh *wallet.Shard) (repeat *wallet.Result, err error) {
 		if err = call.own(sh, id); err == nil {
 			basis, repeat, err = sh.PrepareSession(id, req.GetKey(), req.GetGame())
-			algorithm = newestAlgorithm(sh)
 		}
 		if repeat == nil && err == nil {
 			err = checkCommitment(req.GetCommitment(), basis.Next)
@@ -133,7 +116,7 @@ func (s *Service) openSession(ctx context.Context, call *Call, req *edgereelv1.O
 			err = siblingsErr
 		}
 		return repeat, err
-	}, func() (wallet.Op, error) { return s.sealSession(call, id, req, basis, algorithm) })
+	}, func() (wallet.Op, error) { return s.sealSession(call, id, req, basis) })
 	if err != nil {
 		return nil, err
 	}
@@ -187,11 +170,12 @@ func (s *Service) reopened(ctx context.Context, res *wallet.Result, req *edgeree
 // sealSession builds an OpenSession operation. It uses the server seed that commitNext
 // fixed in advance. If there is no such seed, it generates one now. In either case,
 // the seed is fixed before the first wager.
-func (s *Service) sealSession(call *Call, id wallet.ID, req *edgereelv1.OpenSessionRequest, basis wallet.SessionBasis, algorithm gamelogic.Algorithm) (wallet.Op, error) {
+func (s *Service) sealSession(call *Call, id wallet.ID, req *edgereelv1.OpenSessionRequest, basis wallet.SessionBasis) (wallet.Op, error) {
 	seed := basis.Next
+	var algorithm gamelogic.Algorithm
 	var err error
 	if seed == nil {
-		seed, algorithm, err = s.drawSeed(id, basis, algorithm)
+		seed, algorithm, err = s.drawSeed(id, basis)
 	} else {
 		// Check that this node can decrypt the seed, or the session could be neither
 		// played nor closed.
@@ -210,11 +194,11 @@ func (s *Service) sealSession(call *Call, id wallet.ID, req *edgereelv1.OpenSess
 }
 
 // drawSeed generates a random server seed for a session and encrypts it. It also returns the seed's
-// algorithm, which is the cluster's unless that is above newest.
-func (s *Service) drawSeed(id wallet.ID, basis wallet.SessionBasis, newest gamelogic.Algorithm) (*wallet.Committed, gamelogic.Algorithm, error) {
-	algorithm := newest
-	if newest > gamelogic.AlgorithmHMACChaCha20 && s.cfg.DrawAlgorithm != nil {
-		if algorithm = min(newest, s.cfg.DrawAlgorithm()); algorithm == 0 {
+// algorithm, which is the cluster's.
+func (s *Service) drawSeed(id wallet.ID, basis wallet.SessionBasis) (*wallet.Committed, gamelogic.Algorithm, error) {
+	algorithm := gamelogic.AlgorithmSeedsAndStep
+	if s.cfg.DrawAlgorithm != nil {
+		if algorithm = s.cfg.DrawAlgorithm(); algorithm == 0 {
 			return nil, 0, notReady(errors.New("this node has not read the draw algorithm from the registry yet"))
 		}
 	}

@@ -32,7 +32,7 @@ type Client struct {
 	// MaxVersion returns the highest ledger version that this node allows its groups
 	// to activate.
 	MaxVersion func() uint8
-	// MaxRules is like MaxVersion for the rules of the registry. It returns 0 during an upgrade.
+	// MaxRules is like MaxVersion for the rules of the registry.
 	MaxRules func() uint32
 	// MaxTableBytes is the size of the largest table that this node stores.
 	MaxTableBytes int64
@@ -101,19 +101,18 @@ func (p *Client) LedgerVersion(ctx context.Context, node string) (uint8, error) 
 	return uint8(min(max(reply.GetLedgerVersion(), 1), uint32(p.MaxVersion()))), nil
 }
 
-// TableLimits returns the newest format and the largest size of the tables that a node
-// accepts. Both are 0 if the node is too old to report them.
-func (p *Client) TableLimits(ctx context.Context, node string) (format int, sizeBytes int64, err error) {
+// TableLimit returns the size of the largest table that a node accepts.
+func (p *Client) TableLimit(ctx context.Context, node string) (sizeBytes int64, err error) {
 	var reply edgereelv1.ClockReply
 	err = meshcall.Ask(ctx, p.RPC, node, MethodClock, &edgereelv1.ClockRequest{Version: WireVersion}, &reply)
-	return int(reply.GetTableFormat()), reply.GetMaxTableBytes(), err
+	return reply.GetMaxTableBytes(), err
 }
 
-// RegistryRules returns the newest rules of the registry that a node allows to be activated. It
-// returns 0 if they follow from LedgerVersion, as they do while either node holds an upgrade.
+// RegistryRules returns the newest rules of the registry that a node, which may be this one, allows
+// to be activated. A node of v0.8.0 reports 0 while it holds an upgrade.
 func (p *Client) RegistryRules(ctx context.Context, node string) (uint32, error) {
-	if own := p.MaxRules(); own == 0 || node == p.Node {
-		return own, nil
+	if node == p.Node {
+		return p.MaxRules(), nil
 	}
 	var reply edgereelv1.ClockReply
 	err := meshcall.Ask(ctx, p.RPC, node, MethodClock, &edgereelv1.ClockRequest{Version: WireVersion}, &reply)

@@ -40,15 +40,3 @@ func (e *editing) checkSecondSubject(r *Release) *Refusal {
 func unnamedActor() *Refusal {
 	return refuse(CodeSamePerson, "Upgrade that node, or call another one.", "the cluster requires approvals by token, and the node that received the call did not name the token's holder")
 }
-
-// withoutActors returns the state as v0.2.0 can decode it.
-func (s *State) withoutActors() *State {
-	old := s.withReleases(func(r *Release) {
-		r.removeReview()
-		for i := range r.History {
-			r.History[i].Actor = ""
-		}
-	})
-	old.rules, old.byToken, old.operators = firstRules, false, nil
-	return old
-}

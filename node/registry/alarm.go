@@ -50,9 +50,6 @@ type ClearAlarm struct {
 	Mode    string `json:"mode"`
 }
 
-// KeepsAlarms reports whether the active rules support alarms.
-func (s *State) KeepsAlarms() bool { return s.rules >= alarmRules }
-
 // Suspended reports whether a mode of a game's module takes no new rounds.
 func (s *State) Suspended(game string, module Digest, mode string) bool {
 	g := s.Game(game)
@@ -117,7 +114,7 @@ func (e *editing) clearAlarm(op *ClearAlarm) *Refusal {
 func (e *editing) alarmOf(game, version, mode string) (Alarm, *Refusal) {
 	r := e.Release(game, version)
 	switch {
-	case !e.KeepsAlarms():
+	case e.rules < alarmRules:
 		return Alarm{}, invalid("alarms need version %d of the registry's rules", alarmRules)
 	case r == nil:
 		return Alarm{}, refuse(CodeUnknownVersion, "List the releases.", "there is no release %s of a game %s", version, game)
@@ -144,11 +141,4 @@ func (op *Op) describeAlarm() (action, about string) {
 		action = "mode suspended"
 	}
 	return action, fmt.Sprintf(subject, r.Game, r.Version, r.Mode)
-}
-
-// withoutAlarms returns the state as v0.3.0 can decode it.
-func (s *State) withoutAlarms() *State {
-	old := s.withReleases(func(r *Release) { r.Alarms = nil })
-	old.rules = min(old.rules, actorRules)
-	return old
 }

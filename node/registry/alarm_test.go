@@ -1,11 +1,8 @@
 package registry_test
 
 import (
-	"bytes"
 	"slices"
 	"testing"
-	"testing/synctest"
-	"time"
 
 	"github.com/edgereel/edgereel/node/registry"
 )
@@ -43,11 +40,6 @@ func TestAlarm_Lifecycle(t *testing.T) {
 		d.refused(t, registry.Watcher, op, registry.CodeStale)
 	}
 	d.refused(t, registry.Watcher, raise(registry.Overpays, false, 0), registry.CodeStale)
-	for rules, prefix := range map[uint32]string{0: `{"version":1,"seq"`, 3: `{"version":3,"rules":3`} {
-		if old, err := registry.ForLearner(d.state, rules); err != nil || bytes.Contains(old, []byte("alarms")) || !bytes.HasPrefix(old, []byte(prefix)) {
-			t.Errorf("an edge with rules %d gets %s, %v", rules, old, err)
-		}
-	}
 	d.must(t, "ben", move("reels", 2, registry.Live))
 	d.must(t, "ben", move("reels", 2, registry.RolledBack))
 	expectSuspended(true)
@@ -68,20 +60,4 @@ func TestAlarm_Lifecycle(t *testing.T) {
 	if !slices.Equal(actions, []string{"rtp alarm raised", "rtp alarm raised", "mode suspended", "rtp alarm cleared", "mode suspended"}) {
 		t.Errorf("the audit log has %q", actions)
 	}
-}
-
-func TestAlarm_WaitsForEveryVoter(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		s := newSim(t)
-		s.ledger.Store(6)
-		for _, voter := range []string{"a", "b", "c"} {
-			s.upgraded.Store(voter, true)
-			<-time.After(time.Minute)
-			for name, n := range s.nodes {
-				if state := n.service.State(); !state.AtLedger6() || state.KeepsAlarms() != (voter == "c") {
-					t.Errorf("after the upgrade of %s, %s keeps alarms: %t", voter, name, state.KeepsAlarms())
-				}
-			}
-		}
-	})
 }

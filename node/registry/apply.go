@@ -40,6 +40,9 @@ func (s *State) Apply(op *Op) (*State, Result) {
 	}
 	e.remember()
 	e.record(s)
+	if s.rules < switchRules && e.rules >= switchRules {
+		e.switchAll()
+	}
 	return e.State, Result{Seq: e.seq}
 }
 

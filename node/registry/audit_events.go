@@ -13,6 +13,9 @@ import (
 const (
 	actionKeyAdded   = "studio key added"
 	actionKeyRevoked = "studio key revoked"
+
+	actionDrawsChanged = "draw algorithm changed"
+	actionCapsChanged  = "cap rule changed"
 )
 
 // record appends the events of the operation that has just been applied. They are part of
@@ -46,9 +49,9 @@ func (e *editing) record(before *State) {
 	case op.RevokeKey != nil:
 		event.Action, event.About = actionKeyRevoked, op.RevokeKey.Studio+" "+op.RevokeKey.KeyID
 	case before.keepsFirstDraws && !e.keepsFirstDraws:
-		event.Action, event.About = "draw algorithm changed", "2"
+		event.Action, event.About = actionDrawsChanged, "2"
 	case before.keepsFirstCaps && !e.keepsFirstCaps, op.SwitchCaps != nil && before.CapRule() == wallet.CapRuleShard && e.CapRule() > wallet.CapRuleShard:
-		event.Action, event.About = "cap rule changed", fmt.Sprint(e.CapRule())
+		event.Action, event.About = actionCapsChanged, fmt.Sprint(e.CapRule())
 	case e.byToken != before.byToken:
 		event.Action, event.About = "approvals changed", "by-token"
 	default:

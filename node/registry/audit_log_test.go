@@ -59,12 +59,8 @@ func TestAuditLog_KeepsEverything(t *testing.T) {
 	if diff := cmp.Diff(want, logOf(restored)); diff != "" {
 		t.Error(diff)
 	}
-	for _, rules := range []uint32{0, 3} {
-		sent, err := registry.ForLearner(d.state, rules)
-		check(t, err)
-		if bytes.Contains(sent, []byte(`"log"`)) || bytes.Contains(sent, []byte(`"actor"`)) != (rules == 3) {
-			t.Errorf("an edge with rules %d receives %.1500s", rules, sent)
-		}
+	if sent, err := registry.ForLearner(d.state, registry.MinRules); err != nil || bytes.Contains(sent, []byte(`"log"`)) {
+		t.Errorf("an edge receives %.1500s, %v", sent, err)
 	}
 }
 

@@ -6,10 +6,11 @@ import (
 	"slices"
 
 	"github.com/edgereel/edgereel/wallet"
+	"github.com/edgereel/edgereel/wallet/jackpot"
 )
 
 // SwitchCaps gives all present and future capped tiers a cap rule, unless the cluster has a later
-// one. No operation undoes it.
+// one. No operation undoes it. Only releases before rules 9 submit it.
 type SwitchCaps struct {
 	// Rule is 3, or 0 for cap rule 2.
 	Rule uint8 `json:"rule,omitempty"`
@@ -22,11 +23,8 @@ func (op *SwitchCaps) rulesNeeded() int {
 	return capRules
 }
 
-// CanSwitchCaps reports whether every voter of the registry can apply an operation.
-func (s *State) CanSwitchCaps(op *SwitchCaps) bool { return s.rules >= op.rulesNeeded() }
-
 // CapRule returns the rule of capped jackpot tiers. An upgraded cluster keeps its rule until
-// [SwitchCaps], because the verifiers of its earlier release know no later one.
+// rules 9 or [SwitchCaps].
 func (s *State) CapRule() uint8 {
 	switch {
 	case s.keepsFirstCaps || s.rules < capRules && (s.rules > firstRules || s.foundedEarlier()):
@@ -44,19 +42,20 @@ func (s *State) SetCapRule(p *wallet.JackpotPool) {
 	}
 }
 
-// AwardsSeveral reports whether an AwardPot may have more than one claim.
-func (s *State) AwardsSeveral() bool { return s.rules >= capRules }
-
 func needsCapRules(claims []wallet.JackpotClaim) bool {
 	return len(claims) > 1 || len(claims) == 1 && claims[0].Capped != wallet.CappedClaim{}
 }
 
-// switchCaps revises the profiles that have an earlier rule. Their pots and tiers stay as they are.
 func (e *editing) switchCaps(op *SwitchCaps) *Refusal {
 	if op.Rule != 0 && op.Rule != wallet.CapRuleEqualShares {
 		return invalid("there is no cap rule %d to switch to", op.Rule)
 	}
-	rule := max(e.CapRule(), cmp.Or(op.Rule, wallet.CapRuleShard))
+	e.setCapRule(max(e.CapRule(), cmp.Or(op.Rule, wallet.CapRuleShard)))
+	return nil
+}
+
+// setCapRule revises the profiles that have an earlier rule. Their pots and tiers stay as they are.
+func (e *editing) setCapRule(rule uint8) {
 	e.keepsFirstCaps, e.keepsSecondCaps = false, rule == wallet.CapRuleShard && e.rules >= equalShareRules
 	var revised []*wallet.Operator
 	for _, profile := range e.operators {
@@ -69,5 +68,15 @@ func (e *editing) switchCaps(op *SwitchCaps) *Refusal {
 		}
 	}
 	e.setOperators(revised...)
-	return nil
+}
+
+// SwitchMayLowerRTP reports whether rules 9 would make a pool count less of a round's cost. The RTP
+// of every round that costs more then falls.
+func (s *State) SwitchMayLowerRTP() bool {
+	for _, profile := range s.operators {
+		if slices.ContainsFunc(profile.Jackpots(), jackpot.LosesUnderEqualShares) {
+			return true
+		}
+	}
+	return false
 }

@@ -47,21 +47,17 @@ func TestCapRule_AnUpgradedClusterKeepsRule1UntilItSwitches(t *testing.T) {
 	if other := s.Operator("uncapped"); other.Revision() != 1 || before.Jackpots()[0].CapRule != 0 {
 		t.Errorf("the switch has changed %+v or %+v", other.Settings, before.Settings)
 	}
-	sent, _ := s.forLearner(pinRules)
-	if old, err := Restore(sent); err != nil || wallet.VersionOf(old.Operator("capped")) != 8 {
-		t.Errorf("an edge of v0.5.0 could not read its copy: %v", err)
-	}
 }
 
-func TestCapRule_OnlyTheSwitchLeadsToRule3(t *testing.T) {
+func TestCapRule_UpToRules8OnlyTheSwitchLeadsToRule3(t *testing.T) {
 	const activate = 0
 	for _, c := range []struct {
 		founded int
-		// steps are activations of the newest rules, and switches. want has the rule after each.
+		// steps are activations of rules 8, and switches. want has the rule after each.
 		steps, want []uint8
 		logged      []string
 	}{
-		{newestRules, []uint8{activate, 2, 3}, []uint8{3, 3, 3}, nil},
+		{MinRules, []uint8{activate, 2, 3}, []uint8{3, 3, 3}, nil},
 		{capRules, []uint8{activate, 2, activate, 3, 2, activate}, []uint8{2, 2, 2, 3, 3, 3}, []string{"3"}},
 		{capRules, []uint8{3}, []uint8{3}, []string{"3"}},
 		{pinRules, []uint8{activate, 2, activate, 3, 3}, []uint8{1, 2, 2, 3, 3}, []string{"2", "3"}},
@@ -88,16 +84,12 @@ func TestCapRule_OnlyTheSwitchLeadsToRule3(t *testing.T) {
 		apply(Op{Version: c.founded, PutOperator: &PutOperator{Profile: wallet.EncodeOp(profile), Summary: "test"}})
 		for i, step := range c.steps {
 			apply(map[uint8]Op{
-				activate: {Version: newestRules, Found: &Found{}},
-				2:        {Version: newestRules, SwitchCaps: &SwitchCaps{}},
-				3:        {Version: newestRules, SwitchCaps: &SwitchCaps{Rule: 3}},
+				activate: {Version: MinRules, Found: &Found{}},
+				2:        {Version: MinRules, SwitchCaps: &SwitchCaps{}},
+				3:        {Version: MinRules, SwitchCaps: &SwitchCaps{Rule: 3}},
 			}[step])
 			if inPool := max(s.Operator("acme").Jackpots()[0].CapRule, 1); s.CapRule() != c.want[i] || inPool != c.want[i] {
 				t.Errorf("%+v: after step %d, the cluster has rule %d, and the pool %d", c, i, s.CapRule(), inPool)
-			}
-			sent, _ := s.forLearner(capRules)
-			if old, err := Restore(sent); err != nil || old.rules != capRules || old.keepsSecondCaps || wallet.VersionOf(old.Operator("acme")) > 9 {
-				t.Errorf("%+v: an edge of v0.6.0 could not read %s: %v", c, sent, err)
 			}
 		}
 		var logged []string

@@ -5,8 +5,8 @@ import (
 	"fmt"
 )
 
-// RecordsComparisons reports whether the rules for outdated revisions are active.
-func (s *State) RecordsComparisons() bool { return s.rules >= compareRules }
+// recordsComparisons reports whether the rules for outdated revisions are active.
+func (s *State) recordsComparisons() bool { return s.rules >= compareRules }
 
 // ComparedWith returns the release or revision that the revision r was last compared with.
 func (s *State) ComparedWith(r *Release) *Release {
@@ -32,7 +32,7 @@ func (s *State) ComparedWith(r *Release) *Release {
 // outdated reports whether r is a revision that could come into force, but whose open points came
 // from a comparison with other files than those that it would replace.
 func (s *State) outdated(r *Release) bool {
-	if !s.RecordsComparisons() || r.Revises() == "" || r.Phase == Live || r.Phase == Rejected {
+	if !s.recordsComparisons() || r.Revises() == "" || r.Phase == Live || r.Phase == Rejected {
 		return false
 	}
 	was, is := s.ComparedWith(r), s.Release(r.Game, r.Revises()).InForce()
@@ -49,8 +49,8 @@ func (s *State) NewComparison(r *Release) Digest {
 	return sha256.Sum256(fmt.Appendf(nil, "%s@%s %s %s", r.Game, r.Version, inForce.ParSheet, inForce.FrontEnd))
 }
 
-// CurrentRevisionWith is like [Release.RevisionWith], but skips outdated revisions, so that pushing
-// their files again creates a new one.
+// CurrentRevisionWith returns the revision of base that offers these files, or nil. It skips outdated
+// revisions, so that pushing their files again creates a new one.
 func (s *State) CurrentRevisionWith(base *Release, keyID string, parSheet, frontEnd Digest) *Release {
 	for _, x := range base.Revisions {
 		if x.offers(keyID, parSheet, frontEnd) && !s.outdated(x) {
@@ -71,13 +71,4 @@ func (s *State) refuseOutdated(r *Release) *Refusal {
 func (e *editing) acceptComparison(r *Release) {
 	r.Against, r.Unproved = e.Release(r.Game, r.Revises()).InForce().Version, true
 	r.Open = []string{"the revision was reviewed again after its push, when " + r.Against + " was in force"}
-}
-
-// withoutComparisons returns the releases as v0.6.0 can decode them.
-func (s *State) withoutComparisons() *State {
-	return s.withReleases(func(r *Release) {
-		for _, revision := range r.Revisions {
-			revision.Against = ""
-		}
-	})
 }

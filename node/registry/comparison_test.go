@@ -67,12 +67,6 @@ func TestRevision_NeedsANewReviewOnceOutdated(t *testing.T) {
 		d.must(t, "ben", moveRevision(2, registry.RolledBack))
 		d.refused(t, "ben", moveRevision(2, registry.Approved), registry.CodeWrongState)
 		d.must(t, "ben", accepting(2, digest(51)))
-
-		sent, err := registry.ForLearner(d.state, 6)
-		check(t, err)
-		if bytes.Contains(sent, []byte(`"against"`)) || !bytes.Contains(sent, []byte(`"rules":6`)) || d.state.ReleaseOrRevision("reels", "1.1.0+r4").Against == "" {
-			t.Errorf("a v0.6.0 edge gets %s", sent)
-		}
 	}
 }
 

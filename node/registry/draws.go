@@ -19,12 +19,12 @@ func BuiltIn(node string, releases []Release) Op {
 	return Op{ID: builtInPrefix + rand.Text(), Person: nodePrefix + node, Reason: builtInReason, Found: &Found{Releases: releases}}
 }
 
-// SwitchDraws gives new seeds draw algorithm 2. No operation undoes it.
+// SwitchDraws gives new seeds draw algorithm 2. No operation undoes it. Only releases before
+// rules 9 submit it.
 type SwitchDraws struct{}
 
-// DrawAlgorithm returns the algorithm of new seeds in the shards that have ledger version 8. A
-// cluster that ran v0.4.0 or older keeps algorithm 1 until [SwitchDraws], because the verifiers of
-// those releases reject any other.
+// DrawAlgorithm returns the algorithm of new seeds. A cluster that ran v0.4.0 or older keeps
+// algorithm 1 until rules 9 or [SwitchDraws].
 func (s *State) DrawAlgorithm() gamelogic.Algorithm {
 	if s.keepsFirstDraws || s.rules < pinRules && (s.rules > firstRules || s.foundedEarlier()) {
 		return gamelogic.AlgorithmHMACChaCha20
@@ -32,8 +32,10 @@ func (s *State) DrawAlgorithm() gamelogic.Algorithm {
 	return gamelogic.AlgorithmSeedsAndStep
 }
 
-// foundedEarlier tells a cluster of v0.1.0 from a new one, which also has the first rules until all
-// its voters have started.
+// DrawsAreFinal reports whether no later operation can change [State.DrawAlgorithm].
+func (s *State) DrawsAreFinal() bool { return s.rules >= pinRules && !s.keepsFirstDraws }
+
+// foundedEarlier tells a cluster of v0.1.0 from a new one, which also starts with the first rules.
 func (s *State) foundedEarlier() bool {
 	for _, g := range s.Games() {
 		for _, r := range g.Releases {
@@ -57,4 +59,20 @@ func (e *editing) activate(rules int) {
 		e.keepsSecondCaps = e.CapRule() == wallet.CapRuleShard
 	}
 	e.rules = max(e.rules, rules)
+}
+
+// switchAll ends draw algorithm 1 and cap rules 1 and 2. It follows the operation that raises the
+// rules to switchRules, and has audit events of its own.
+func (e *editing) switchAll() {
+	changed := func(action, to string) {
+		e.log = e.log.with(Event{AtMS: e.op.AtMS, Actor: e.op.Actor, Person: e.op.Person, Reason: e.op.Reason, Action: action, About: to, Outcome: OutcomeApplied})
+	}
+	if e.keepsFirstDraws {
+		e.keepsFirstDraws = false
+		changed(actionDrawsChanged, "2")
+	}
+	if e.CapRule() < wallet.CapRuleEqualShares {
+		changed(actionCapsChanged, "3")
+	}
+	e.setCapRule(wallet.CapRuleEqualShares)
 }

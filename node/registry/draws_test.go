@@ -1,7 +1,6 @@
 package registry
 
 import (
-	"bytes"
 	"fmt"
 	"testing"
 
@@ -37,9 +36,6 @@ func TestDrawAlgorithm_FollowsTheClustersHistory(t *testing.T) {
 		}
 		if got := s.DrawAlgorithm(); got != c.want {
 			t.Errorf("%s: algorithm %d, want %d", name, got, c.want)
-		}
-		if sent, err := s.forLearner(pinRules); err != nil || bytes.Contains(sent, []byte("draws")) || bytes.Contains(sent, []byte(`"rules":6`)) {
-			t.Errorf("%s: a v0.5.0 edge gets %s, %v", name, sent, err)
 		}
 		apply(Op{Version: drawRules, SwitchDraws: &SwitchDraws{}})
 		if apply(Op{Version: drawRules, Found: &Found{}}); s.DrawAlgorithm() != 2 {

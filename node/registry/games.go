@@ -65,15 +65,3 @@ func (g *Game) own(r *Release) *Release {
 	g.Releases[slices.Index(g.Releases, r)] = c
 	return c
 }
-
-// withReleases returns a view in which change has been applied to a copy of every release.
-func (s *State) withReleases(change func(*Release)) *State {
-	return s.view(func(g *Game) (copies []*Release) {
-		for _, r := range g.Releases {
-			c := r.clone()
-			change(c)
-			copies = append(copies, c)
-		}
-		return copies
-	})
-}

@@ -58,9 +58,6 @@ func (s *State) HasLanguage(op *PutLanguage) bool {
 	return digest == op.Digest.String()
 }
 
-// KeepsLanguages reports whether every voter of the registry can apply [PutLanguage].
-func (s *State) KeepsLanguages() bool { return s.rules >= languageRules }
-
 func (e *editing) putLanguage(op *PutLanguage) *Refusal {
 	if r := checkText("the operator", op.Operator, MaxNoteBytes, true); r != nil {
 		return r

@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"testing"
-	"testing/synctest"
-	"time"
 
 	"github.com/edgereel/edgereel/node/registry"
 )
@@ -28,14 +26,12 @@ func TestLanguages_StoreReplaceAndRemove(t *testing.T) {
 	before := d.state
 	d.refused(t, "ann", putLanguage("acme", "pt", 1, 1), registry.CodeStale)
 	d.must(t, "ann", putLanguage("acme", "pt", 2, 1))
-	for rules, want := range map[uint32]string{5: "map[] map[]", 6: "map[pt:[2]] map[pt:[1]]"} {
-		sent, err := registry.ForLearner(d.state, rules)
-		check(t, err)
-		learned, err := registry.Restore(sent)
-		check(t, err)
-		if got := fmt.Sprint(learned.Languages("acme"), learned.Languages("rival")); got != want || bytes.Contains(sent, []byte("languages")) != (rules == 6) {
-			t.Errorf("a node with rules %d learns %s, want %s", rules, got, want)
-		}
+	sent, err := registry.ForLearner(d.state, registry.MinRules)
+	check(t, err)
+	learned, err := registry.Restore(sent)
+	check(t, err)
+	if got, want := fmt.Sprint(learned.Languages("acme"), learned.Languages("rival")), "map[pt:[2]] map[pt:[1]]"; got != want {
+		t.Errorf("an edge learns %s, want %s", got, want)
 	}
 	if got := fmt.Sprint(before.Languages("acme")); got != "map[pt:[1]]" {
 		t.Errorf("an earlier state has changed to %s", got)
@@ -73,25 +69,4 @@ func TestLanguages_Limits(t *testing.T) {
 	d.must(t, "ann", putLanguage("sister", "pt", 3, most)) // an equal file takes no further space
 	d.must(t, "ann", putLanguage("rival", "pt", 0, 0))
 	d.must(t, "ann", putLanguage("third", "pt", 5, most))
-}
-
-func TestLanguages_NeedEveryVoter(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		s := newSim(t)
-		s.ledger.Store(8)
-		s.upgraded.Store("a", true)
-		s.upgraded.Store("b", true)
-		s.leader()
-		<-time.After(time.Minute)
-		voter, edge, op := s.nodes["a"].service, s.nodes["edge"].service, putLanguage("acme", "pt", 1, 1)
-		if _, err := voter.Submit(t.Context(), op); err == nil || voter.State().KeepsLanguages() {
-			t.Fatalf("a language is allowed although a voter is older: %v", err)
-		}
-		s.upgraded.Store("c", true)
-		<-time.After(time.Minute)
-		allowed := voter.State().KeepsLanguages()
-		if _, err := edge.Submit(t.Context(), op); err != nil || !allowed || !edge.State().HasLanguage(op.PutLanguage) {
-			t.Errorf("after the upgrade, allowed is %t, and the edge has %v: %v", allowed, edge.State().Languages("acme"), err)
-		}
-	})
 }

@@ -3,7 +3,6 @@ package registry
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 
 	"google.golang.org/protobuf/proto"
@@ -13,8 +12,6 @@ import (
 	"github.com/edgereel/edgereel/internal/wait"
 	"github.com/edgereel/edgereel/node/mesh/meshcall"
 )
-
-var errTooLarge = errors.New("a node of v0.7.0 or older cannot follow a registry of this size; upgrade the nodes that `edgereel cluster status` shows with such a version")
 
 // ServeState handles a [MethodState] call from another node. A new leader first applies its log,
 // because [Service.CatchUp] relies on its sequence number.
@@ -28,21 +25,16 @@ func (s *Service) ServeState(ctx context.Context, body []byte) (_ []byte, err er
 	}
 	state := s.State()
 	reply := &edgereelv1.RegistryStateReply{Version: messageVersion, RegistrySeq: state.Seq()}
-	switch {
-	case state.Seq() <= req.GetRegistrySeq():
-	case state.rules >= roomRules && len(req.GetPosition()) > 0:
+	if state.Seq() > req.GetRegistrySeq() {
 		var at position
-		if err = json.Unmarshal(req.GetPosition(), &at); err == nil && at.Seen.Seq <= state.Seq() {
-			reply.Piece, err = state.pieceFrom(at, req.GetRules(), pieceBytes)
+		if err := json.Unmarshal(req.GetPosition(), &at); err != nil {
+			return nil, fmt.Errorf("read the position in a registry state request: %w", err)
 		}
-	case state.fitsOneMessage():
-		reply.State, err = state.forLearner(req.GetRules())
-	default:
-		err = errTooLarge
-		s.tooLarge.Do(func() { s.cfg.Logger.Error("cannot send the registry", "error", err) })
-	}
-	if err != nil {
-		return nil, err
+		if at.Seen.Seq <= state.Seq() {
+			if reply.Piece, err = state.pieceFrom(at, req.GetRules(), pieceBytes); err != nil {
+				return nil, err
+			}
+		}
 	}
 	return proto.Marshal(reply) //nolint:wrapcheck // a message of this program
 }
@@ -81,7 +73,7 @@ func (s *Service) learnOnce(ctx context.Context) string {
 	return ""
 }
 
-// learnFrom fetches one piece, or the whole state from a voter that has not activated roomRules.
+// learnFrom fetches one piece.
 func (s *Service) learnFrom(ctx context.Context, voter string) (more bool, _ error) {
 	ctx, cancel := stall.WithTimeout(ctx, learnTimeout)
 	defer cancel()
@@ -99,13 +91,8 @@ func (s *Service) learnFrom(ctx context.Context, voter string) (more bool, _ err
 	if err := meshcall.Ask(ctx, s.cfg.Mesh, voter, MethodState, request, &reply); err != nil {
 		return false, err
 	}
-	if len(reply.GetState()) > 0 {
-		if state, err = Restore(reply.GetState()); err == nil {
-			s.cfg.Machine.learn(state)
-		}
-	}
 	if len(reply.GetPiece()) == 0 {
-		return false, err
+		return false, nil
 	}
 	t, complete, err := t.with(reply.GetPiece())
 	if complete {

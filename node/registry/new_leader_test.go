@@ -69,20 +69,3 @@ func TestService_CatchUpJustAfterAnElection(t *testing.T) {
 		})
 	}
 }
-
-func TestService_ANewRegistryLeadsWithItsVotersRules(t *testing.T) {
-	for name, upgraded := range map[string][]string{"all are upgraded": {"a", "b", "c"}, "one is not": {"a", "b"}} {
-		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				s := newSim(t)
-				for _, voter := range upgraded {
-					s.upgraded.Store(voter, true)
-				}
-				service := s.nodes[s.elected()].service
-				if leads, err := service.AwaitLead(t.Context()); !leads || service.State().Activated() != (len(upgraded) == 3) {
-					t.Errorf("leads: %t, %v; with the newest rules: %t", leads, err, service.State().Activated())
-				}
-			})
-		})
-	}
-}

@@ -1,7 +1,5 @@
 package registry
 
-import "context"
-
 const (
 	// MaxNoteBytes limits each text of a [Note].
 	MaxNoteBytes = 512
@@ -45,12 +43,4 @@ func (e *editing) note(n *Note) {
 	}
 	event.AtMS, event.Node, event.Outcome = n.AtMS, n.Node, n.Outcome
 	e.log = e.log.with(event)
-}
-
-// recordsActors reports whether every voter can decode Op.Actor and Op.Note.
-func (s *Service) recordsActors(ctx context.Context) bool {
-	if !s.State().AtLedger6() {
-		s.CatchUp(ctx)
-	}
-	return s.State().AtLedger6()
 }

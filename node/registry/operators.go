@@ -90,9 +90,6 @@ func (s *State) allOperatorBytes() (size int) {
 	return size
 }
 
-// CanStore reports whether every voter of the registry can decode a profile.
-func (s *State) CanStore(profile *wallet.Operator) bool { return s.rules >= rulesOfProfile(profile) }
-
 func rulesOfProfile(profile *wallet.Operator) int {
 	switch version := wallet.VersionOf(profile); {
 	case version >= 11:
@@ -115,15 +112,6 @@ func (op *PutOperator) rulesNeeded() int {
 		return actorRules // every build refuses it
 	}
 	return rulesOfProfile(profile)
-}
-
-// olderOperators returns the profiles in a form that an earlier release can decode.
-func (s *State) olderOperators(convert func(*wallet.Operator) *wallet.Operator) map[string]*wallet.Operator {
-	old := map[string]*wallet.Operator{}
-	for name, profile := range s.operators {
-		old[name] = convert(profile)
-	}
-	return old
 }
 
 // describe completes the audit event of an applied operation.

@@ -204,18 +204,3 @@ func (s *State) withPiece(p *piece) (*State, error) {
 	}
 	return next, nil
 }
-
-// maxWholeBytes is the size of a message between nodes.
-const maxWholeBytes = 4 << 20
-
-// fitsOneMessage is false if the state is certainly too large for a node that needs it whole.
-func (s *State) fitsOneMessage() bool {
-	size := s.allOperatorBytes()
-	for _, g := range s.games {
-		size += g.value.bytes
-	}
-	for _, packed := range s.languages.Packed {
-		size += len(packed)
-	}
-	return size < maxWholeBytes
-}

@@ -153,10 +153,14 @@ func TestPieces_OneChangeDoesNotGrowWithTheRegistry(t *testing.T) {
 // filled returns a state in which the first release of a game takes that many bytes.
 func filled(t *testing.T, s *State, game string, size int) *State {
 	t.Helper()
-	snapshot, _ := s.withReleases(func(r *Release) {
-		if r.Game == game && r.Version == "1.0.0" {
-			r.History[0].Reason = strings.Repeat("x", size)
+	snapshot, _ := s.view(func(g *Game) (copies []*Release) {
+		for _, r := range g.Releases {
+			if r = r.clone(); r.Game == game && r.Version == "1.0.0" {
+				r.History[0].Reason = strings.Repeat("x", size)
+			}
+			copies = append(copies, r)
 		}
+		return copies
 	}).Snapshot()
 	s, err := Restore(snapshot)
 	if err != nil {
@@ -173,13 +177,9 @@ func TestRoom_AFullClusterAcceptsReleasesOnceActivated(t *testing.T) {
 	next := *full.Release("reels", "1.0.0")
 	next.Version = "1.0.1"
 	for rules, refused := range map[int]bool{areaRules: true, roomRules: false} {
-		state, res := full.Apply(&Op{Version: rules, ID: "fix", Person: "ann", Draft: &DraftOp{Release: next}})
+		_, res := full.Apply(&Op{Version: rules, ID: "fix", Person: "ann", Draft: &DraftOp{Release: next}})
 		if (res.Refusal != nil) != refused || refused && res.Refusal.Hint != upgradeHint {
 			t.Errorf("under rules %d, the push returned %+v", rules, res.Refusal)
-		}
-		sent, _ := state.forLearner(areaRules)
-		if old, err := Restore(sent); err != nil || old.rules != areaRules || !state.fitsOneMessage() {
-			t.Errorf("under rules %d, an edge of v0.7.0 cannot follow: %v", rules, err)
 		}
 	}
 }

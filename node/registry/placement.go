@@ -25,11 +25,8 @@ func (s *State) Placement() *placement.Placement { return s.placement }
 // CheckAreas returns an error unless the cluster can adopt areas. With draw algorithm 1, a leader
 // that restarts in a cut-off area could not tell whether the cluster has switched, and would open no session.
 func (s *State) CheckAreas() error {
-	switch {
-	case s.rules < areaRules:
-		return errors.New("areas need ledger version 10")
-	case s.DrawAlgorithm() == gamelogic.AlgorithmHMACChaCha20:
-		return errors.New("areas need draw algorithm 2: switch with `edgereel cluster activate --draw-algorithm 2`")
+	if s.DrawAlgorithm() == gamelogic.AlgorithmHMACChaCha20 {
+		return errors.New("areas need draw algorithm 2: run `edgereel cluster activate`")
 	}
 	return nil
 }

@@ -1,7 +1,6 @@
 package registry
 
 import (
-	"bytes"
 	"reflect"
 	"testing"
 
@@ -32,11 +31,8 @@ func TestPlace_SlotsAreGivenOnce(t *testing.T) {
 			t.Errorf("%s: %v", name, res.Refusal)
 		}
 	}
-	snapshot, _ := s.forLearner(actorRules)
+	snapshot, _ := s.forLearner(newestRules)
 	if restored, err := Restore(snapshot); err != nil || !reflect.DeepEqual(restored.Placement(), first) {
 		t.Errorf("the snapshot %s lacks the placement: %v", snapshot, err)
-	}
-	if old, err := s.forLearner(2); err != nil || bytes.Contains(old, []byte("placement")) {
-		t.Errorf("a v0.2.0 edge would get %s: %v", old, err)
 	}
 }

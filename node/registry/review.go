@@ -110,15 +110,3 @@ func (e *editing) takeOver(op *TakeOver) *Refusal {
 	check.Node, r.Check = op.To, &check
 	return nil
 }
-
-// removeReview converts a cloned release to the form that v0.2.0 knows, in which an unproved
-// release is rejected.
-func (r *Release) removeReview() {
-	r.Check, r.Earlier, r.Unproved, r.Wrong = nil, nil, false, false
-	if r.Phase == NeedsReview {
-		r.Phase = Rejected
-	}
-	for i := range r.History {
-		r.History[i].Accepted = Digest{}
-	}
-}

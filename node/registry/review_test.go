@@ -1,7 +1,6 @@
 package registry_test
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -41,14 +40,12 @@ func TestReview_NeedsExplicitAcceptance(t *testing.T) {
 	for _, to := range []registry.Phase{registry.Approved, registry.Canary, registry.Live, registry.Retired, registry.RolledBack} {
 		d.refused(t, "ben", move("reels", 1, to), registry.CodeWrongState)
 	}
-	d.expectForOldEdges(t, registry.Rejected)
 	d.refused(t, "ann", accept(report), registry.CodeSamePerson)
 	d.refused(t, "ben", accept(digest(9)), registry.CodeStale)
 	if _, res := d.state.Apply(&registry.Op{ID: "x", Person: "ben", Reason: " ", Move: accept(report).Move}); res.Refusal == nil {
 		t.Error("open points were accepted without a reason")
 	}
 	d.must(t, "ben", accept(report))
-	d.expectForOldEdges(t, registry.Approved)
 	events := slices.Collect(d.state.Events(0))
 	if e := events[len(events)-1]; e.Reason != "ticket" || !strings.HasSuffix(e.About, "accepted_report="+report.String()) {
 		t.Errorf("the audit log ends with %+v", e)
@@ -87,7 +84,6 @@ func TestReview_WrongFilesStayRejected(t *testing.T) {
 		if got := d.state.Release("reels", "1.1.0").Check.Seed; got != c.wantSeed {
 			t.Errorf("the seed is %d, want %d", got, c.wantSeed)
 		}
-		d.expectForOldEdges(t, registry.Draft)
 	}
 }
 
@@ -98,18 +94,4 @@ func TestReview_RejectedReleaseCannotBeAccepted(t *testing.T) {
 	d.must(t, "ann", pushWithSeed(release("reels", 1), 8))
 	d.must(t, "ben", move("reels", 1, registry.Rejected))
 	d.refused(t, "ann", d.verdict(1, true), registry.CodeWrongState)
-}
-
-// expectForOldEdges checks the copy of the registry for v0.2.0, which refuses unknown keys.
-func (d *desk) expectForOldEdges(t *testing.T, want registry.Phase) {
-	t.Helper()
-	snapshot, err := registry.ForLearner(d.state, 0)
-	if key := regexp.MustCompile(`"(check|unproved|wrong|earlier|accepted)":`).Find(snapshot); err != nil || key != nil {
-		t.Fatalf("the copy has the key %s, %v", key, err)
-	}
-	state, err := registry.Restore(snapshot)
-	if err != nil {
-		t.Fatal(err)
-	}
-	(&desk{state: state}).phase(t, 1, want)
 }

@@ -40,9 +40,6 @@ type Switch struct {
 	AtMS    int64  `json:"at_ms"`
 }
 
-// KeepsRevisions reports whether the rules that came with revisions are active.
-func (s *State) KeepsRevisions() bool { return s.rules >= revisionRules }
-
 // ReleaseOrRevision is like Release, but also finds a revision by its version.
 func (s *State) ReleaseOrRevision(game, version string) *Release {
 	base, _, revised := strings.Cut(version, revisionMark)
@@ -84,16 +81,6 @@ func (r *Release) InForce() *Release {
 	return r
 }
 
-// RevisionWith returns the revision that a key has signed for these files, unless it was rejected.
-func (r *Release) RevisionWith(keyID string, parSheet, frontEnd Digest) *Release {
-	for _, x := range r.Revisions {
-		if x.offers(keyID, parSheet, frontEnd) {
-			return x
-		}
-	}
-	return nil
-}
-
 func (r *Release) offers(keyID string, parSheet, frontEnd Digest) bool {
 	return r.Phase != Rejected && r.KeyID == keyID && r.ParSheet == parSheet && r.FrontEnd == frontEnd
 }
@@ -129,7 +116,7 @@ func (e *editing) revise(op *Revise) *Refusal {
 		Studio: base.Studio, Kind: base.Kind, Module: base.Module, ModuleBytes: base.ModuleBytes, Report: base.Report,
 		KeyID: op.KeyID, Pusher: e.op.Person, Envelope: op.Envelope, ParSheet: op.ParSheet, FrontEnd: op.FrontEnd, Open: op.Open, Unproved: len(op.Open) > 0,
 	}
-	if e.RecordsComparisons() {
+	if e.recordsComparisons() {
 		r.Against = base.InForce().Version
 	}
 	base.Revisions = append(base.Revisions, r)
@@ -145,7 +132,7 @@ func (e *editing) revise(op *Revise) *Refusal {
 func (e *editing) checkRevision(op *Revise) *Refusal {
 	base := e.Release(op.Game, op.Version)
 	switch {
-	case !e.KeepsRevisions():
+	case e.rules < revisionRules:
 		return invalid("revisions need version %d of the registry's rules", revisionRules)
 	case e.byToken && e.op.Actor == "":
 		return unnamedActor()
@@ -218,14 +205,4 @@ func (e *editing) checkRevisionMove(op *Move, r *Release) *Refusal {
 		return e.signer(r.Studio, r.KeyID)
 	}
 	return nil
-}
-
-// withoutRevisions returns the state as v0.5.0 can decode it. Each release gets the files that
-// are in force, so that such a node serves the page that a launch names.
-func (s *State) withoutRevisions() *State {
-	return s.withReleases(func(r *Release) {
-		live := r.InForce()
-		r.KeyID, r.Envelope, r.ParSheet, r.FrontEnd = live.KeyID, live.Envelope, live.ParSheet, live.FrontEnd
-		r.Revisions, r.Switches = nil, nil
-	})
 }

@@ -1,13 +1,10 @@
 package registry_test
 
 import (
-	"bytes"
 	"fmt"
 	"slices"
 	"strings"
 	"testing"
-	"testing/synctest"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -67,11 +64,6 @@ func TestRevision_ChangesOnlyWhatPlayersSee(t *testing.T) {
 		d.must(t, "ben", moveRevision(number, registry.Approved))
 		switches(moveRevision(number, registry.Live), fmt.Sprint("1.1.0+r", number))
 	}
-	sent, err := registry.ForLearner(d.state, 5)
-	check(t, err)
-	if bytes.Contains(sent, []byte("+r")) || !bytes.Contains(sent, []byte(`"front_end":"`+digest(12).String())) {
-		t.Errorf("a v0.5.0 edge gets %s", sent)
-	}
 	d.refused(t, "ben", moveRevision(2, registry.Retired), registry.CodeWrongState)
 	switches(moveRevision(2, registry.RolledBack), "1.1.0+r1")
 	d.refused(t, "ben", moveRevision(2, registry.RolledBack), registry.CodeWrongState)
@@ -127,32 +119,6 @@ func TestRevision_LimitsUnapprovedFiles(t *testing.T) {
 	if slices.Contains(d.state.Hold().Blobs, digest(11)) {
 		t.Error("the voters keep a rejected front end")
 	}
-}
-
-func TestRevision_RaisesTheRulesOnceEveryVoterAllowsIt(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		s := newSim(t)
-		leader := s.nodes[s.leader()]
-		verdict := registry.Op{Verdict: &registry.Verdict{Game: "reels", Version: "1.1.0", Attempt: "1", Passed: true, Report: digest(51)}}
-		for i, op := range []registry.Op{addKey("acme", 1), push(release("reels", 1)), verdict} {
-			op.ID, op.Person, op.Version = fmt.Sprint(i), "ann", 5 // as v0.5.0 wrote them
-			command, err := op.Encode()
-			check(t, err)
-			_, err = leader.group.Submit(t.Context(), command)
-			check(t, err)
-		}
-		op := revise(11)
-		op.Person = "ann"
-		for _, voter := range []string{"a", "b", "c"} {
-			s.upgraded.Store(voter, true)
-			if <-time.After(15 * time.Second); leader.service.State().KeepsRevisions() != (voter == "c") {
-				t.Fatalf("after the upgrade of %s, the rules are wrong", voter)
-			}
-			if _, err := leader.service.Submit(t.Context(), op); (err == nil) != (voter == "c") {
-				t.Errorf("after the upgrade of %s, a revision returned %v", voter, err)
-			}
-		}
-	})
 }
 
 func TestRevision_NoPusherOfTheSameFilesApproves(t *testing.T) {

@@ -1,19 +1,15 @@
 package registry
 
 import (
-	"context"
 	"strings"
-	"sync"
-	"time"
 	"unicode"
 
 	"github.com/edgereel/edgereel/internal/person"
-	"github.com/edgereel/edgereel/internal/wait"
 )
 
 // The behaviour of Apply is versioned as "rules". New rules take effect only when
 // every voter supports them, because replicas on different builds would otherwise
-// diverge. The leader writes the rules version into each operation, and the state's
+// diverge. The leader writes the active version into each operation, and the state's
 // version never decreases.
 //
 // Rules 2 made these changes:
@@ -27,7 +23,6 @@ import (
 // profiles of operators.
 //
 // Rules 4 added RTP alarms and the profiles of ledger version 7.
-// Voters report them separately from their ledger version.
 //
 // Rules 5 added the profiles of ledger version 8, the retirement of a replaced release, the
 // count of unsigned grants, and jackpots.
@@ -41,6 +36,8 @@ import (
 // Rules 8 replaced the limits that all studios or operators shared by limits for each of them.
 // Snapshots have the audit log in compressed chunks.
 // They also added the profiles of ledger version 11, and the jackpot reports of a restored area.
+//
+// Rules 9 switch an upgraded cluster to draw algorithm 2 and cap rule 3.
 const (
 	firstRules    = 1
 	actorRules    = 3
@@ -56,33 +53,23 @@ const (
 
 	roomRules        = 8
 	areaRestoreRules = 8
-	newestRules      = 8
+
+	switchRules = 9
+	newestRules = 9
 )
+
+// MinRules are the oldest rules under which the registry has a ready leader. Operations and
+// snapshots of earlier rules are only replayed.
+const MinRules = 8
 
 // SupportedRules returns the newest version of the rules that this build can apply.
 func SupportedRules() uint32 { return newestRules }
 
-// rulesOf returns the rules that were released together with a ledger version. Up to
-// v0.3.0, voters report only their ledger version.
-func rulesOf(ledgerVersion uint8) int {
-	switch {
-	case ledgerVersion >= 6:
-		return actorRules
-	case ledgerVersion == 5:
-		return 2
-	}
-	return firstRules
-}
-
-// rulesEvery is how often the leader polls the voters' versions while the newest rules
-// are not active.
-const rulesEvery = 10 * time.Second
+// Rules returns the version of the active rules.
+func (s *State) Rules() uint32 { return uint32(s.rules) }
 
 // Activated reports whether the state needs no newer rules from this build.
 func (s *State) Activated() bool { return s.rules >= newestRules }
-
-// AtLedger8 reports whether the rules that came with ledger version 8 are active.
-func (s *State) AtLedger8() bool { return s.rules >= pinRules }
 
 // AtLedger6 reports whether the rules that came with ledger version 6 are active. From
 // then on, no voter of the registry can run v0.2.0.
@@ -91,85 +78,6 @@ func (s *State) AtLedger6() bool { return s.rules >= actorRules }
 // KnowsTenants reports whether every voter of the registry tells the tenants of tokens apart.
 // That was released together with RTP alarms.
 func (s *State) KnowsTenants() bool { return s.rules >= alarmRules }
-
-// Opening activates the voters' rules in a new registry, before its leader is ready. It is the
-// group's plain.Config.Opening. If a voter does not respond, the rules are raised later.
-func (s *Service) Opening(ctx context.Context) {
-	// Without the time, no operation can be committed, and an empty registry has nothing else to answer.
-	if s.State().Seq() == 0 && (s.cfg.AwaitTime == nil || s.cfg.AwaitTime(ctx) == nil) {
-		s.activate(ctx)
-	}
-}
-
-// raise activates the newest rules as soon as all voters support them, instead of waiting for
-// the next push.
-func (s *Service) raise(ctx context.Context) {
-	for wait.For(ctx, rulesEvery) {
-		if s.Leads() {
-			s.activate(ctx)
-		}
-	}
-}
-
-// activate commits an empty operation if all voters support newer rules.
-func (s *Service) activate(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, tryTimeout)
-	defer cancel()
-	if s.rulesVersion(ctx) <= s.State().rules {
-		return
-	}
-	id, err := s.NewID()
-	if err == nil {
-		_, _, err = s.commit(ctx, &Op{ID: id, Person: nodePrefix + s.cfg.Node, Reason: "all voters know the newest rules", Found: &Found{}})
-	}
-	if err != nil {
-		s.cfg.Logger.Warn("cannot activate the newest registry rules; retrying", "error", err)
-	}
-}
-
-// rulesVersion returns the version of the registry's rules to use for a new operation.
-// That is the newest version that is already active or that every voter supports.
-func (s *Service) rulesVersion(ctx context.Context) int {
-	active := s.State().rules
-	if active >= newestRules || s.cfg.LedgerVersion == nil || s.cfg.Members == nil {
-		return active
-	}
-	ctx, cancel := context.WithTimeout(ctx, tryTimeout/3)
-	var calls sync.WaitGroup
-	defer calls.Wait()
-	defer cancel()
-	voters := s.cfg.Members()
-	allowed := make(chan int, len(voters))
-	for _, voter := range voters {
-		calls.Go(func() {
-			rules, err := s.rulesAllowedBy(ctx, voter)
-			if err != nil {
-				rules = active
-			}
-			allowed <- rules
-		})
-	}
-	supported := newestRules
-	for range voters {
-		if supported = min(supported, <-allowed); supported <= active {
-			return active
-		}
-	}
-	return supported
-}
-
-func (s *Service) rulesAllowedBy(ctx context.Context, voter string) (int, error) {
-	if s.cfg.Rules != nil {
-		if rules, err := s.cfg.Rules(ctx, voter); err != nil || rules > 0 {
-			return int(min(rules, newestRules)), err
-		}
-	}
-	if voter == s.cfg.Node {
-		return actorRules, nil
-	}
-	version, err := s.cfg.LedgerVersion(ctx, voter)
-	return rulesOf(version), err
-}
 
 // checkPerson rejects a name that contains invisible characters or mixes alphabets
 // within a word, because it could be mistaken for another name. The check depends on

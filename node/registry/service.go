@@ -55,6 +55,8 @@ type Group interface {
 	Leads() bool
 	AwaitLead(ctx context.Context) error
 	Leader() string
+	Voters() []string
+	ResignTo(voters ...string) error
 }
 
 // Caller calls other nodes. [transport.RPC] implements it.
@@ -80,14 +82,13 @@ type Config struct {
 	Now func() time.Time
 	// AwaitTime waits until Now is reliable. It may be nil.
 	AwaitTime func(context.Context) error
-	// Members returns the current voters, and LedgerVersion returns the highest ledger
-	// version that a voter supports. They are used to activate new rules once all
-	// voters support them. If either is nil, this node never activates new rules.
-	Members       func() []string
-	LedgerVersion func(ctx context.Context, voter string) (uint8, error)
-	// Rules returns the newest rules that a voter, which may be this node, allows. If it is
-	// nil or returns 0, they are inferred from the voter's ledger version.
-	Rules func(ctx context.Context, voter string) (uint32, error)
+	// Members returns the nodes that apply the log, and Rules the newest rules that one of them, which
+	// may be this node, allows. Anything up to the active rules keeps those. A node with a Group needs both.
+	Members func() []string
+	Rules   func(ctx context.Context, member string) (uint32, error)
+	// CheckFloor, if set, returns an error while this node must not submit operations, because the
+	// leader may have a build that is too old for them.
+	CheckFloor func() error
 	// OnJackpotStep may be nil. See node.Options.
 	OnJackpotStep func(ctx context.Context, step string, shard uint32)
 	// Rand generates operation IDs.
@@ -108,7 +109,6 @@ type Service struct {
 
 	// transfer is nil unless a copy of the registry is unfinished.
 	transfer atomic.Pointer[transfer]
-	tooLarge sync.Once
 }
 
 // Error reports that Submit could not obtain a result.
@@ -226,8 +226,10 @@ func (s *Service) Submit(ctx context.Context, op Op) (Result, error) {
 		ctx, cancel = context.WithTimeout(ctx, submitTimeout)
 		defer cancel()
 	}
-	if op.Actor != "" && !s.recordsActors(ctx) {
-		op.Actor = ""
+	if s.cfg.CheckFloor != nil {
+		if err := s.cfg.CheckFloor(); err != nil {
+			return Result{}, &Error{Effect: wallet.NotAppliedRetryable, Err: err}
+		}
 	}
 	res, err := s.decide(ctx, &op)
 	if err != nil {
@@ -377,7 +379,7 @@ func (s *Service) lead(ctx context.Context, op *Op) (Result, string, error) {
 	if err := s.cfg.Group.AwaitLead(ctx); err != nil {
 		return Result{}, leaderIn(err), err
 	}
-	return s.commit(ctx, op)
+	return s.commit(ctx, op, s.State().rules)
 }
 
 func leaderIn(err error) string {
@@ -389,21 +391,16 @@ func leaderIn(err error) string {
 
 // commit sets the operation's timestamp and rules version, and submits it to this node's Raft
 // group. The node must have applied its log.
-func (s *Service) commit(ctx context.Context, op *Op) (Result, string, error) {
-	if s.cfg.AwaitTime != nil {
-		if err := s.cfg.AwaitTime(ctx); err != nil {
-			return Result{}, "", &consensus.Error{Effect: wallet.NotAppliedRetryable, Code: consensus.CodeUnavailable, Err: err}
-		}
+func (s *Service) commit(ctx context.Context, op *Op, rules int) (Result, string, error) {
+	if err := s.awaitTime(ctx); err != nil {
+		return Result{}, "", &consensus.Error{Effect: wallet.NotAppliedRetryable, Code: consensus.CodeUnavailable, Err: err}
 	}
 	stamped := *op
-	stamped.AtMS, stamped.Version, stamped.Person = s.cfg.Now().UnixMilli(), s.State().rules, person.Tidy(op.Person)
-	if op.AwardPot == nil { // a winner does not wait for a poll of the voters
-		stamped.Version = s.rulesVersion(ctx)
-	}
+	stamped.AtMS, stamped.Version, stamped.Person = s.cfg.Now().UnixMilli(), rules, person.Tidy(op.Person)
 	if stamped.Version < op.rulesNeeded() {
 		return Result{}, "", &consensus.Error{Effect: wallet.NotAppliedRetryable, Code: consensus.CodeUnavailable, Err: errors.New("a voter runs a build that does not know this operation")}
 	}
-	// Check the name again, because an older node forwards it unchecked.
+	// Check the name again, because the node that forwarded it may have other Unicode tables.
 	if r := checkPerson(stamped.Person); r != nil {
 		return Result{Seq: s.State().Seq(), Refusal: r}, "", nil //nolint:nilerr // the refusal is part of the result
 	}
@@ -420,6 +417,13 @@ func (s *Service) commit(ctx context.Context, op *Op) (Result, string, error) {
 	s.awardStep(ctx, "recorded", op)
 	res, err := DecodeResult(answer)
 	return res, "", err
+}
+
+func (s *Service) awaitTime(ctx context.Context) error {
+	if s.cfg.AwaitTime == nil {
+		return nil
+	}
+	return s.cfg.AwaitTime(ctx)
 }
 
 // await waits for this node's copy of the registry to reach the given sequence number.

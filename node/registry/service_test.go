@@ -1,7 +1,6 @@
 package registry_test
 
 import (
-	"bytes"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -10,7 +9,6 @@ import (
 	mathrand "math/rand/v2"
 	"path/filepath"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -32,6 +30,9 @@ import (
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 const (
+	// silent stands for the rules of a voter that does not respond.
+	silent = -1
+
 	simPort  = 7400
 	simGroup = 0xFFFF_FF00
 )
@@ -43,10 +44,8 @@ type sim struct {
 	nodes map[string]*simNode
 	dir   string
 	ca    *transport.Authority
-	// ledger is the version of the ledger that all builds say they know.
-	ledger atomic.Uint32
-	// upgraded is the set of voters that report the newest rules.
-	upgraded sync.Map
+	// allowed maps a voter to the rules that it reports, if those are not the newest.
+	allowed sync.Map
 }
 
 type simNode struct {
@@ -115,12 +114,15 @@ func (s *sim) open(name string) {
 		defer close(n.started)
 		s.openGroup(name, n, machine, cfg.Voters)
 		cfg.Group, cfg.Members = n.group, n.group.Voters
-		cfg.LedgerVersion = func(context.Context, string) (uint8, error) { return uint8(s.ledger.Load()), nil }
 		cfg.Rules = func(_ context.Context, voter string) (uint32, error) {
-			if _, ok := s.upgraded.Load(voter); ok {
+			switch rules, ok := s.allowed.Load(voter); {
+			case !ok:
 				return registry.SupportedRules(), nil
+			case rules == silent:
+				return 0, errors.New("no response")
+			default:
+				return uint32(rules.(int)), nil
 			}
-			return 0, nil
 		}
 	}
 	rpc, err := transport.NewRPC(transport.RPCConfig{Mesh: n.mesh, Handler: func(ctx context.Context, _ transport.Identity, method string, body []byte) ([]byte, error) {
@@ -150,7 +152,7 @@ func (s *sim) openGroup(name string, n *simNode, machine *registry.Machine, vote
 		Name: "registry", Node: name, Voters: voters, Timers: consensus.LAN(), Logs: logs, Stable: logs, Snapshots: snaps,
 		Transport: raftnet.New(raftnet.Config{Stream: n.mesh.RaftLayer(simGroup), Timeout: time.Second, MaxInFlight: 4}),
 		Machine:   machine, Logger: slog.New(slog.DiscardHandler), OnFatal: fatal,
-		Opening: func(ctx context.Context) { <-n.started; n.service.Opening(ctx) },
+		Opening: func(ctx context.Context) error { <-n.started; return n.service.Opening(ctx) },
 	})
 	check(s.t, err)
 }
@@ -198,7 +200,7 @@ func TestService_EveryNodeSubmits(t *testing.T) {
 			op := addKey("acme", byte(i+1))
 			op.Person = "root"
 			res, err := n.service.Submit(t.Context(), op)
-			if err != nil || res.Seq != uint64(i+1) {
+			if err != nil || res.Seq != uint64(i+2) {
 				t.Fatalf("%s: %+v %v", name, res, err)
 			}
 			if st := n.service.State().Studio("acme"); n.service.State().Seq() < res.Seq || st == nil || len(st.Keys) != i+1 {
@@ -241,31 +243,9 @@ func TestService_CatchUp(t *testing.T) {
 	})
 }
 
-// TestService_RaisesTheRules: the newest rules hold once all voters know them, without
-// anybody asking for it.
-func TestService_RaisesTheRules(t *testing.T) {
+func TestService_RefusesAMisleadingName(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
-		s.leader()
-		<-time.After(time.Minute)
-		if seq := s.nodes["a"].service.State().Seq(); seq != 0 {
-			t.Errorf("%d operations while a voter has an older build", seq)
-		}
-		s.ledger.Store(5)
-		<-time.After(15 * time.Second)
-		for name, n := range s.nodes {
-			state := n.service.State()
-			if follows := bytes.HasPrefix(snapshot(t, state), []byte(`{"version":2,"rules":2`)); state.Seq() != 1 || follows != (name != "edge") {
-				t.Errorf("%s stands at %d, with the newest rules: %t", name, state.Seq(), follows)
-			}
-		}
-		s.ledger.Store(6)
-		<-time.After(15 * time.Second)
-		for name, n := range s.nodes {
-			if state := n.service.State(); state.Seq() != 2 || !state.AtLedger6() {
-				t.Errorf("%s is at %d, with the rules of ledger version 6: %t", name, state.Seq(), state.AtLedger6())
-			}
-		}
 		var refusal *registry.Refusal
 		op := addKey("acme", 1)
 		op.Person = "Ann Le\u0435" // the last letter is a Cyrillic one
@@ -295,13 +275,13 @@ func TestService_LosesItsLeader(t *testing.T) {
 		<-changed
 		s.net.Rejoin(old)
 		res, err := s.nodes[old].service.Submit(t.Context(), op)
-		if err != nil || !res.Repeated || res.Seq != 1 {
+		if err != nil || !res.Repeated || res.Seq != 2 {
 			t.Errorf("the same id again: %+v %v", res, err)
 		}
 		for name, n := range s.nodes {
-			if seq := n.service.State().Seq(); seq != 1 {
+			if seq := n.service.State().Seq(); seq != 2 {
 				<-time.After(3 * time.Second)
-				if seq = n.service.State().Seq(); seq != 1 {
+				if seq = n.service.State().Seq(); seq != 2 {
 					t.Errorf("%s stands at %d", name, seq)
 				}
 			}

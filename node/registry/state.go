@@ -306,50 +306,13 @@ func (s *State) Snapshot() ([]byte, error) {
 	return b, nil
 }
 
-// forLearner encodes the registry for a non-voter that supports the given rules. It omits
-// the trust record, the audit log, the reservations, the pots and whatever that node could not decode.
+// forLearner encodes the registry for a non-voter that supports the given rules. It omits the trust
+// record, the audit log, the reservations and the pots. An edge may be upgraded after the voters
+// have activated, and rules 9 add no field, so it is told only of the rules that it knows.
 func (s *State) forLearner(rules uint32) ([]byte, error) {
 	c := *s
 	c.trust, c.log, c.reservations, c.pots = nil, auditLog{}, nil, Pots{}
-	if rules < roomRules {
-		c.rules = min(c.rules, areaRules)
-	}
-	if rules < areaRestoreRules {
-		c.operators = c.olderOperators((*wallet.Operator).AtVersion10)
-	}
-	if rules < compareRules {
-		c = *c.withoutComparisons()
-	}
-	if rules < areaRules && c.placement != nil {
-		c.placement = c.placement.Clone()
-		c.placement.Areas = nil
-	}
-	if rules < equalShareRules {
-		c.rules, c.keepsSecondCaps, c.operators = min(c.rules, capRules), false, c.olderOperators((*wallet.Operator).AtVersion9)
-	}
-	if rules < languageRules {
-		c.languages = languageFiles{}
-	}
-	if rules < revisionRules {
-		c = *c.withoutRevisions()
-	}
-	if rules < capRules {
-		c.keepsFirstCaps, c.operators = false, c.olderOperators((*wallet.Operator).AtVersion8)
-	}
-	if rules < drawRules {
-		c.rules, c.keepsFirstDraws = min(c.rules, pinRules), false
-	}
-	if rules < pinRules {
-		c.rules, c.operators = min(c.rules, alarmRules), c.olderOperators((*wallet.Operator).AtVersion7)
-	}
-	if rules < alarmRules {
-		c = *c.withoutAlarms()
-		c.operators = c.olderOperators((*wallet.Operator).AtVersion6)
-	}
-	if rules < actorRules || !s.AtLedger6() {
-		c.placement = nil
-		return c.withoutActors().Snapshot()
-	}
+	c.rules = min(c.rules, max(int(rules), MinRules))
 	return c.Snapshot()
 }
 

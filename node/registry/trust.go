@@ -15,16 +15,6 @@ type Trust struct {
 // there is none. Callers must not modify it.
 func (s *State) Trust() *Trust { return s.trust }
 
-// KeepsTrust reports whether the active rules support [Trust].
-func (s *State) KeepsTrust() bool { return s.rules >= 2 }
-
-// KeepsCheckpointKeys reports whether every voter preserves the checkpoint keys when it edits the
-// trust record. They were released together with RTP alarms.
-func (s *State) KeepsCheckpointKeys() bool { return s.rules >= alarmRules }
-
-// KeepsRetention is like KeepsCheckpointKeys, for the retention term and the legal holds.
-func (s *State) KeepsRetention() bool { return s.rules >= alarmRules }
-
 // setTrust replaces the trust record with a newer one. Seq may increase by more than
 // one, because a registry that was recovered after losing its quorum may be several
 // updates behind the node that submits the record.

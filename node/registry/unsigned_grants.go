@@ -38,9 +38,6 @@ type reservation struct {
 	StakesMinor int64  `json:"stakes_minor"`
 }
 
-// CountsGrants reports whether every voter of the registry knows ceilings for unsigned grants.
-func (s *State) CountsGrants() bool { return s.rules >= pinRules }
-
 // recentReservations does not use the state's time, which one wrong clock could advance for good.
 func (s *State) recentReservations(operator string, nowMS int64) []reservation {
 	return slices.DeleteFunc(slices.Clone(s.reservations[operator]), func(r reservation) bool {

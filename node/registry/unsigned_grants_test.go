@@ -46,8 +46,8 @@ func TestReserveGrant(t *testing.T) {
 	nowMS++
 	reserve(false, "acme", "d", "EUR", 11)
 	reserve(true, "acme", "d", "EUR", 10)
-	if sent, err := s.forLearner(alarmRules); err != nil || bytes.Contains(sent, []byte("reservations")) {
-		t.Errorf("a v0.4.0 edge gets %s, %v", sent, err)
+	if sent, err := s.forLearner(newestRules); err != nil || bytes.Contains(sent, []byte("reservations")) {
+		t.Errorf("an edge gets %s, %v", sent, err)
 	}
 
 	nowMS += grantWindowMS

@@ -72,9 +72,6 @@ func (r *reconciler) compare(ctx context.Context, state *registry.State, ticked 
 	if r.shard.View(func(sh *wallet.Shard) { r.version = sh.Head().Version }); r.version != before {
 		r.sweep = registry.Sweep{}
 	}
-	if r.version < releaseVersion {
-		return
-	}
 	games := r.sweep.Edited(state).Games()
 	if ticked {
 		games = append(games, r.sweep.Next(state).Games()...)
@@ -98,14 +95,10 @@ func (r *reconciler) compare(ctx context.Context, state *registry.State, ticked 
 func (r *reconciler) follow(ctx context.Context, state *registry.State, want *registry.Desired) bool {
 	least := leastStake(state, want)
 	order := r.release(want, least)
-	if r.version >= pinsVersion {
-		for _, b := range state.Replaced(want.Game) {
-			order.Replaced = append(order.Replaced, *buildOf(b))
-		}
+	for _, b := range state.Replaced(want.Game) {
+		order.Replaced = append(order.Replaced, *buildOf(b))
 	}
-	if r.version >= stakesVersion {
-		order.StakeLimits = r.stakeLimits(least)
-	}
+	order.StakeLimits = r.stakeLimits(least)
 	if r.version == wallet.Version {
 		r.raiseMeters(order)
 	}
@@ -154,13 +147,6 @@ func (r *reconciler) overtake(ctx context.Context, have *wallet.GameBuilds) {
 	_, err := r.cfg.Registry.Submit(ctx, op)
 	r.cfg.Logger.Warn("a shard's catalogue does not match the registry", "shard", r.shard.Shard(), "game", have.Game, "shard_seq", have.RegistrySeq, "error", err)
 }
-
-// The ledger versions that introduced releases, per-currency stake limits and pins.
-const (
-	releaseVersion = 2
-	stakesVersion  = 5
-	pinsVersion    = 8
-)
 
 // stakeLimits returns the configured stake limits, combined with a game's minimum
 // stake.

@@ -13,8 +13,8 @@ type RTPAlarm struct {
 }
 
 type alarmMetrics struct {
-	raised, suspended, exposed *prometheus.GaugeVec
-	published                  *[]RTPAlarm // a pointer, so that Metrics stays comparable
+	raised, suspended *prometheus.GaugeVec
+	published         *[]RTPAlarm // a pointer, so that Metrics stays comparable
 }
 
 // create initializes the metrics and returns them for registration.
@@ -22,19 +22,9 @@ func (a *alarmMetrics) create() []prometheus.Collector {
 	*a = alarmMetrics{
 		raised:    gauge("rtp_alarm", "1 while a mode in play has an RTP alarm. The kind is deviates or overpays.", "game", "version", "mode", "kind"),
 		suspended: gauge("mode_suspended", "1 while a mode takes no new rounds because it overpays.", "game", "version", "mode"),
-		exposed:   gauge("draws_exposed", "1 while a release is in play whose hidden draws players may have read from nodes of v0.6.0 or older.", "game", "version"),
 		published: new([]RTPAlarm),
 	}
-	return []prometheus.Collector{a.raised, a.suspended, a.exposed}
-}
-
-// DrawsExposed publishes a release whose hidden draws were exposed, for as long as it is in play.
-func (m *Metrics) DrawsExposed(game, version string, inPlay bool) {
-	if inPlay {
-		m.alarms.exposed.WithLabelValues(game, version).Set(1)
-	} else {
-		m.alarms.exposed.DeleteLabelValues(game, version)
-	}
+	return []prometheus.Collector{a.raised, a.suspended}
 }
 
 // RTPAlarms replaces the published alarms. Only one goroutine may call it.

@@ -86,14 +86,8 @@ func (s *Service) checkEnforced(ctx context.Context, change policyChange) error 
 	if _, err := s.latest(ctx); err != nil {
 		return err
 	}
-	if !s.Registry.State().AtLedger6() {
-		return api.Refuse("not_activated", "the cluster still follows the rules of a release without access policies")
-	}
 	if !change.restricts() {
 		return nil
-	}
-	if !s.Store.View().RestrictsEdges() { // an old edge that is down now could return
-		return api.Refuse("not_activated", "voters still accept calls from edges that ignore access policies")
 	}
 	for _, st := range s.askLive(ctx) {
 		if olderBuild(st.err) || st.err == nil && st.Enforced == nil {
@@ -103,17 +97,14 @@ func (s *Service) checkEnforced(ctx context.Context, change policyChange) error 
 	return nil
 }
 
-// checkCeilings refuses a mistyped currency, and a ceiling that a v0.4.0 voter would drop.
+// checkCeilings refuses a mistyped currency.
 func (s *Service) checkCeilings(operator string, ceilings []*edgereelv1.GrantCeiling) error {
 	state, known := s.Registry.State(), wallet.CurrencyCodes()
 	for _, added := range state.Operator(operator).Currencies() {
 		known = append(known, added.Code)
 	}
 	for _, ceiling := range ceilings {
-		switch {
-		case !state.CountsGrants():
-			return api.Refuse("not_activated", "a ceiling for unsigned grants needs ledger version 8")
-		case !slices.Contains(known, ceiling.GetCurrency()):
+		if !slices.Contains(known, ceiling.GetCurrency()) {
 			return api.Refuse("invalid", "operator %s has no currency %.16q: use a code such as EUR", operator, ceiling.GetCurrency())
 		}
 	}

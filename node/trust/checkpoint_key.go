@@ -49,11 +49,8 @@ func (s *Service) publishCheckpointKey(ctx context.Context, verifier string) err
 // publish has something that checkpoints need added to the trust record. It also works on a voter
 // that is not a member of the registry.
 func (s *Service) publish(ctx context.Context, what string, q question, recorded func() bool) error {
-	switch {
-	case recorded():
+	if recorded() {
 		return nil
-	case !s.Registry.State().KeepsCheckpointKeys():
-		return api.Refuse("not_activated", "no checkpoints are signed while the cluster follows the rules of an earlier release")
 	}
 	for _, voter := range s.liveVoters() {
 		if _, err := s.ask(ctx, voter, q, changeTimeout); err == nil && s.Learn(ctx) == nil && recorded() {
@@ -76,8 +73,6 @@ func (s *Service) recordCheckpointKey(ctx context.Context, peer, key string) err
 		switch {
 		case slices.Contains(next.CheckpointKeys, key):
 			return errKeyRecorded
-		case !s.Registry.State().KeepsCheckpointKeys():
-			return errors.New("the cluster still follows the rules of an earlier release")
 		case len(next.CheckpointKeys) >= maxCheckpointKeys:
 			return fmt.Errorf("the cluster has reached its limit of %d checkpoint keys", maxCheckpointKeys)
 		}

@@ -29,10 +29,7 @@ type trio struct {
 	wrong  map[string]time.Duration
 }
 
-func newTrio(t *testing.T) *trio { return newTrioAt(t, 0) }
-
-// newTrioAt activates the given rules of the registry, or those of v0.3.0 for 0.
-func newTrioAt(t *testing.T, rules uint32) *trio {
+func newTrio(t *testing.T) *trio {
 	t.Helper()
 	c := &trio{t: t, folder: provision.Folder(t.TempDir()), nodes: map[string]*Service{}, wrong: map[string]time.Duration{}}
 	plan := provision.Plan{Cluster: "test", Shards: 1, Apart: true}
@@ -45,15 +42,14 @@ func newTrioAt(t *testing.T, rules uint32) *trio {
 	_, err := provision.Prepare(c.folder, plan, time.Now())
 	c.must(err)
 	machine := registry.NewMachine()
-	_, raised := machine.Changed()
 	c.registry, err = registry.New(registry.Config{
 		Node: "a", Voters: c.Voters(), Group: soleGroup{machine}, Machine: machine, Mesh: line{}, Now: time.Now, Rand: rand.Reader, Logger: slog.New(slog.DiscardHandler),
-		Members: c.Voters, LedgerVersion: func(context.Context, string) (uint8, error) { return 255, nil },
-		Rules: func(context.Context, string) (uint32, error) { return rules, nil },
+		Members: c.Voters,
+		Rules:   func(context.Context, string) (uint32, error) { return registry.SupportedRules(), nil },
 	})
 	c.must(err)
 	t.Cleanup(func() { c.must(c.registry.Close()) })
-	<-raised
+	c.must(c.registry.Opening(t.Context()))
 	c.start(c.Voters()...)
 	return c
 }
@@ -127,6 +123,8 @@ type soleGroup struct{ *registry.Machine }
 
 func (g soleGroup) Submit(_ context.Context, command []byte) ([]byte, error) { return g.Apply(command) }
 func (soleGroup) AwaitLead(context.Context) error                            { return nil }
+func (soleGroup) Voters() []string                                           { return []string{"a"} }
+func (soleGroup) ResignTo(...string) error                                   { return nil }
 func (soleGroup) Leads() bool                                                { return true }
 func (soleGroup) Leader() string                                             { return "a" }
 

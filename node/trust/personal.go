@@ -37,8 +37,6 @@ func (s *Service) IssuePersonalToken(ctx context.Context, req *edgereelv1.IssueP
 	}
 	return s.issue(ctx, req, claims, life, func(v *keystore.View) error {
 		switch state := s.Registry.State(); {
-		case !state.AtLedger6():
-			return api.Refuse("not_activated", "personal tokens need ledger version 6")
 		case atStudio && state.Studio(claims.Operator) == nil:
 			return api.Refuse("invalid", "there is no studio %q: add its key with `edgereel studio keys add` first", claims.Operator)
 		case delegated:

@@ -16,10 +16,7 @@ func (s *Service) Retention() keystore.Retention { return s.Store.View().Record(
 func (s *Service) ChangeRetention(ctx context.Context, edit func(*keystore.Retention) (keystore.Event, error)) error {
 	claims := gateway.ClaimsOf(ctx)
 	return s.changeLogged(ctx, func(_ *keystore.View, next *keystore.Record) (none keystore.Event, _ error) {
-		switch {
-		case !s.Registry.State().KeepsRetention():
-			return none, api.Refuse("not_activated", "retention and legal holds need ledger version 7")
-		case claims.Operator != "" && s.Store.Revoked(&claims):
+		if claims.Operator != "" && s.Store.Revoked(&claims) {
 			return none, api.Refuse("token_revoked", "an administrator has revoked the token")
 		}
 		return edit(&next.Retention)

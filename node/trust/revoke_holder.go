@@ -90,7 +90,7 @@ func (s *Service) revokeHolder(ctx context.Context, e keystore.Event, req *edger
 		if len(ended) == 0 && !r.caller.HasRole(token.RoleAdmin) {
 			return errUnchanged // a brand must not be able to fill the audit log
 		}
-		next.DropSpentRevocations(s.tokens(v), s.knowsOperator, s.Store.Now())
+		next.DropSpentRevocations(s.tokens(), s.knowsOperator, s.Store.Now())
 		next.RevokeHolder(r.tenant, r.GetHolder(), cmp.Or(r.GetBeforeNumber(), next.Seq))
 		return nil
 	})

@@ -40,8 +40,6 @@ func (s *Service) rotate(ctx context.Context, e keystore.Event, req *edgereelv1.
 	switch next, life := v.Record().Rotations[kind]+1, formerLife(req); {
 	case life != 0 && (kind != keystore.KindTokens || life < time.Hour):
 		return nil, api.Refuse("invalid", "only a former token key has a lifetime, of at least one hour: `edgereel cluster revoke token-key` ends it at once")
-	case life != 0 && !s.Registry.State().AtLedger6():
-		return nil, api.Refuse("not_activated", "former token keys cannot expire under the rules of an earlier release")
 	case req.GetReadmitStopped() && kind != keystore.KindAuthority:
 		return nil, api.Refuse("invalid", "only a rotation of the CA can readmit stopped edges")
 	case req.GetRotation() == 0:
@@ -80,8 +78,8 @@ func (s *Service) rotationStep(ctx context.Context, v *keystore.View, e keystore
 			return nil, api.RefuseWithHint("invalid", "Run the command without --readmit-stopped, and join the stopped edges again.",
 				"this rotation cannot readmit stopped edges, because it began without that or the cluster's upgrade is unfinished")
 		}
-		if kind == keystore.KindTokens && k.State == keystore.Active && s.Registry.State().AtLedger6() {
-			v.ExpireFormerKeys(next, s.tokens(v), s.Store.Now(), formerLife(req))
+		if kind == keystore.KindTokens && k.State == keystore.Active {
+			v.ExpireFormerKeys(next, s.tokens(), s.Store.Now(), formerLife(req))
 		}
 		k.SinceMS, e.Action = s.Store.Now().UnixMilli(), "key "+k.State
 	}

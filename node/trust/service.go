@@ -159,11 +159,7 @@ func (s *Service) latest(ctx context.Context) (*keystore.View, error) {
 		return nil, api.Refuse("not_here", "node %s does not vote, or reaches no leader of the registry", s.Store.Config().Node)
 	}
 	s.Registry.CatchUp(ctx)
-	state := s.Registry.State()
-	if !state.KeepsTrust() {
-		return nil, api.Refuse("not_activated", "the cluster still follows the rules of an earlier release")
-	}
-	if err := s.takeFrom(state); err != nil {
+	if err := s.takeFrom(s.Registry.State()); err != nil {
 		return nil, err
 	}
 	v := s.Store.View()

@@ -3,25 +3,21 @@ package trust
 import (
 	"context"
 	"iter"
-	"slices"
 
 	"github.com/edgereel/edgereel/node/trust/keystore"
 )
 
 // issued returns the tokens that the cluster has a record of, oldest first.
 func (s *Service) issued(v *keystore.View) iter.Seq[keystore.Issued] {
-	return v.Issued(s.Store.Config().Operators, s.tokens(v))
+	return v.Issued(s.Store.Config().Operators, s.tokens())
 }
 
-// tokens reads the events that the audit log has gained since the last call. Until that log is
-// active, only the recent events in the trust record are known.
-func (s *Service) tokens(v *keystore.View) keystore.TokenLog {
+// tokens reads the events that the audit log has gained since the last call.
+func (s *Service) tokens() keystore.TokenLog {
 	s.reading.Lock()
 	defer s.reading.Unlock()
 	state, log := s.Registry.State(), s.Store.Tokens()
 	switch {
-	case !state.AtLedger6():
-		return keystore.TokenLog{}.With(slices.Values(v.Record().Log))
 	case state.EventCount() == s.eventsRead:
 		return log
 	case state.EventCount() < s.eventsRead: // the node has given up its replica
@@ -41,6 +37,6 @@ func (s *Service) tokens(v *keystore.View) keystore.TokenLog {
 
 // readTokens keeps the expiry metrics current, and spares the first call after a start a long log.
 func (s *Service) readTokens(context.Context) error {
-	s.tokens(s.Store.View())
+	s.tokens()
 	return nil
 }

@@ -13,7 +13,6 @@ import (
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/api/token"
 	"github.com/edgereel/edgereel/node/gateway"
-	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/node/trust/keystore"
 )
 
@@ -36,7 +35,7 @@ func TestTokens_OutlastTheRecordsEvents(t *testing.T) {
 }
 
 func TestRevoke_DropsTheRevocationsOfStaffWhoLeftLongAgo(t *testing.T) {
-	c := newTrioAt(t, registry.SupportedRules())
+	c := newTrio(t)
 	s := c.nodes["a"]
 	handler := gateway.New(gateway.Config{
 		Keys: s.Store, Trust: s, Audit: edgereelv1connect.UnimplementedAuditServiceHandler{}, Cluster: edgereelv1connect.UnimplementedClusterServiceHandler{},

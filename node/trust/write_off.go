@@ -27,8 +27,6 @@ func (s *Service) RecordWriteOff(ctx context.Context, req *edgereelv1.WriteOffRe
 	e.Action, e.About = "history written off", fmt.Sprintf("sequences %s of shard %d", lost, req.GetShard())
 	err := s.changeAsked(ctx, e, func(_ *keystore.View, next *keystore.Record) error {
 		switch {
-		case !s.Registry.State().AtLedger6():
-			return api.Refuse("not_activated", "the cluster still follows the rules of an earlier release")
 		case slices.Contains(next.WriteOffsOf(req.GetShard()), journal.WriteOff{Range: lost, Digest: digest}):
 			return errAlreadyWrittenOff
 		case len(next.WriteOffs) >= maxWriteOffs:
@@ -62,8 +60,6 @@ func (s *Service) recordPlaceholder(ctx context.Context, peer string, p keystore
 		switch {
 		case next.HasPlaceholder(p):
 			return errAlreadyWrittenOff
-		case !s.Registry.State().KeepsCheckpointKeys():
-			return errors.New("the cluster still follows the rules of an earlier release")
 		case p.ToSeq < p.FromSeq || len(kept) > 0 || len(p.Chain) != sha256.Size:
 			return fmt.Errorf("%s are not written off", e.About)
 		case len(next.Placeholders) >= maxWriteOffs:

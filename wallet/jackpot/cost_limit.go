@@ -16,6 +16,13 @@ func ShareAt(p *Pool, costMinor int64) *big.Rat {
 	return share
 }
 
+// LosesUnderEqualShares reports whether a pool would count less of a round's cost after a switch to cap rule 3.
+func LosesUnderEqualShares(p Pool) bool {
+	switched := p
+	switched.CapRule = wallet.CapRuleEqualShares
+	return p.HasCap() && switched.MaxCostMinor() < p.MaxCostMinor()
+}
+
 // Offered is a pool with the modes that its operator offers in it.
 type Offered struct {
 	Pool     Pool
@@ -23,7 +30,7 @@ type Offered struct {
 	Modes    []*edgereelv1.JackpotMode
 }
 
-// OfferedIn returns one pool of a list. It has no modes if the list comes from a node of v0.7.0 or older.
+// OfferedIn returns one pool of a list.
 func OfferedIn(list *edgereelv1.ListJackpotsResponse, j *edgereelv1.Jackpot) Offered {
 	o := Offered{Pool: PoolsFrom([]*edgereelv1.JackpotPool{j.GetPool()})[0]}
 	o.Currency = wallet.Currency{Code: o.Pool.Currency, Exponent: uint8(j.GetExponent())}

@@ -30,12 +30,6 @@ const (
 	maxDirectoryBytes = 4 << 20
 )
 
-// Nodes up to v0.7.0 serve no front end that exceeds these limits.
-const (
-	formerZipBytes      = 64 << 20
-	formerUnpackedBytes = 256 << 20
-)
-
 const entryPage = "index.html"
 
 var errTooManyFiles = fmt.Errorf("the front end has more than %d files", MaxFiles)
@@ -66,16 +60,6 @@ func Check(archive io.ReaderAt, sizeBytes int64) error {
 		}
 	}
 	return nil
-}
-
-// FitsFormerLimits reports whether nodes of v0.7.0 and earlier can serve a zip.
-func FitsFormerLimits(archive io.ReaderAt, sizeBytes int64) bool {
-	entries, err := list(archive, sizeBytes)
-	var unpackedBytes uint64
-	for _, entry := range entries {
-		unpackedBytes += entry.UncompressedSize64
-	}
-	return err == nil && sizeBytes <= formerZipBytes && unpackedBytes <= formerUnpackedBytes
 }
 
 // ReadIndex indexes a zip that has passed Check.

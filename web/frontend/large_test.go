@@ -75,9 +75,6 @@ func TestLargestFrontEnd_IsNeverHeldInMemory(t *testing.T) {
 	if allocated := after.TotalAlloc - before.TotalAlloc; response.bodyBytes != videoBytes || allocated > 8<<20 {
 		t.Errorf("served %d bytes of a zip of %d, and allocated %d", response.bodyBytes, sizeBytes, allocated)
 	}
-	if FitsFormerLimits(archive, sizeBytes) {
-		t.Error("the zip is said to fit the limits of v0.7.0")
-	}
 	if err := Check(zipOfVideos(t, MaxFileBytes)); !errors.Is(err, errZipTooLarge) {
 		t.Errorf("a zip of over 512 MiB: %v", err)
 	}
@@ -101,15 +98,6 @@ func TestPack_RefusesALargeDirectoryWithoutHoldingIt(t *testing.T) {
 		}
 		if left, err := os.ReadDir(temporary); len(left) > 0 || err != nil {
 			t.Errorf("%d videos: %v is left: %v", videos, left, err)
-		}
-	}
-}
-
-func TestFitsFormerLimits_CountsUnpackedBytes(t *testing.T) {
-	for names, want := range map[string]bool{"index.html a b c": true, "index.html a b c d": false} {
-		archive := zipOf(t, names, func(h *zip.FileHeader) { h.UncompressedSize64 = MaxFileBytes })
-		if got := FitsFormerLimits(archive, archive.Size()); got != want {
-			t.Errorf("files of 64 MiB named %s: got %t", names, got)
 		}
 	}
 }

@@ -7,11 +7,12 @@
 package edgereelv1
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -1653,14 +1654,13 @@ type StatusResponse struct {
 	Digests *NodeDigests `protobuf:"bytes,20,opt,name=digests,proto3" json:"digests,omitempty"`
 	// The links to the connected nodes. Empty if the node runs v0.5.0 or older.
 	Links []*MeshLink `protobuf:"bytes,25,rep,name=links,proto3" json:"links,omitempty"`
-	// False up to v0.5.0, whose builds could be given any version.
+	// Always true. The commands of v0.8.0 read it.
 	VersionFromSource bool `protobuf:"varint,30,opt,name=version_from_source,json=versionFromSource,proto3" json:"version_from_source,omitempty"`
-	// The draw algorithm of new seeds once the release is activated. It is 0 until the node has read
-	// the registry, and up to v0.5.0.
+	// The draw algorithm of new seeds. It is 0 until the node has read the registry.
 	DrawAlgorithm uint32 `protobuf:"varint,31,opt,name=draw_algorithm,json=drawAlgorithm,proto3" json:"draw_algorithm,omitempty"`
-	// The rule that decides capped jackpot tiers. It is 0 in the same cases, and 2 for any later rule too.
+	// The rule that decides capped jackpot tiers. It is 0 in the same case. A node of v0.8.0 sends 2 for rule 3.
 	CapRule uint32 `protobuf:"varint,32,opt,name=cap_rule,json=capRule,proto3" json:"cap_rule,omitempty"`
-	// That rule if it is 3 or later, and otherwise 0.
+	// That rule if it is 3 or later, and otherwise 0. The commands of v0.8.0 read it.
 	LaterCapRule uint32 `protobuf:"varint,36,opt,name=later_cap_rule,json=laterCapRule,proto3" json:"later_cap_rule,omitempty"`
 	// The URL at which this node serves browsers. Empty if it serves none, or runs v0.7.0 or older.
 	BrowserUrl string `protobuf:"bytes,45,opt,name=browser_url,json=browserUrl,proto3" json:"browser_url,omitempty"`

@@ -9,11 +9,12 @@
 package edgereelv1
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -2364,10 +2365,9 @@ type RegistryStateRequest struct {
 	// The sequence number that the caller has. If it is current, the reply omits the
 	// state.
 	RegistrySeq uint64 `protobuf:"varint,2,opt,name=registry_seq,json=registrySeq,proto3" json:"registry_seq,omitempty"`
-	// The newest version of the registry's rules that the caller can read. v0.2.0 sends 0.
+	// The newest version of the registry's rules that the caller can read.
 	Rules uint32 `protobuf:"varint,3,opt,name=rules,proto3" json:"rules,omitempty"`
-	// Asks for one piece of what has changed, in place of the whole state. It is JSON that says
-	// what the caller has. Releases up to v0.7.0 ignore it.
+	// Asks for one piece of what has changed. It is JSON that says what the caller has.
 	Position      []byte `protobuf:"bytes,4,opt,name=position,proto3" json:"position,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2435,8 +2435,6 @@ type RegistryStateReply struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
 	Version     uint32                 `protobuf:"varint,1,opt,name=version,proto3" json:"version,omitempty"`
 	RegistrySeq uint64                 `protobuf:"varint,2,opt,name=registry_seq,json=registrySeq,proto3" json:"registry_seq,omitempty"`
-	// The whole registry in its snapshot encoding; empty when nothing is newer.
-	State []byte `protobuf:"bytes,3,opt,name=state,proto3" json:"state,omitempty"`
 	// The piece that position asked for, as JSON; empty when nothing is newer.
 	Piece         []byte `protobuf:"bytes,4,opt,name=piece,proto3" json:"piece,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -2485,13 +2483,6 @@ func (x *RegistryStateReply) GetRegistrySeq() uint64 {
 		return x.RegistrySeq
 	}
 	return 0
-}
-
-func (x *RegistryStateReply) GetState() []byte {
-	if x != nil {
-		return x.State
-	}
-	return nil
 }
 
 func (x *RegistryStateReply) GetPiece() []byte {
@@ -3980,12 +3971,11 @@ const file_edgereel_v1_mesh_proto_rawDesc = "" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12!\n" +
 	"\fregistry_seq\x18\x02 \x01(\x04R\vregistrySeq\x12\x14\n" +
 	"\x05rules\x18\x03 \x01(\rR\x05rules\x12\x1a\n" +
-	"\bposition\x18\x04 \x01(\fR\bposition\"}\n" +
+	"\bposition\x18\x04 \x01(\fR\bposition\"t\n" +
 	"\x12RegistryStateReply\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12!\n" +
 	"\fregistry_seq\x18\x02 \x01(\x04R\vregistrySeq\x12\x14\n" +
-	"\x05state\x18\x03 \x01(\fR\x05state\x12\x14\n" +
-	"\x05piece\x18\x04 \x01(\fR\x05piece\"V\n" +
+	"\x05piece\x18\x04 \x01(\fR\x05pieceJ\x04\b\x03\x10\x04R\x05state\"V\n" +
 	"\x0eTalliesRequest\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x12\n" +
 	"\x04game\x18\x02 \x01(\tR\x04game\x12\x16\n" +

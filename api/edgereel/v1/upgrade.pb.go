@@ -7,11 +7,12 @@
 package edgereelv1
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -25,14 +26,11 @@ type HoldRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// False releases the hold.
 	Held bool `protobuf:"varint,1,opt,name=held,proto3" json:"held,omitempty"`
-	// If this is 2, the call leaves the hold alone, and switches an activated cluster to that draw
-	// algorithm permanently. Call a voter. Nodes up to v0.5.0 ignore it, so check their status afterwards.
-	DrawAlgorithm *uint32 `protobuf:"varint,2,opt,name=draw_algorithm,json=drawAlgorithm,proto3,oneof" json:"draw_algorithm,omitempty"`
-	// Like draw_algorithm, for the rule that decides capped jackpot tiers, which can be 2 or 3. A cluster
-	// that has a later rule keeps it.
-	CapRule       *uint32 `protobuf:"varint,3,opt,name=cap_rule,json=capRule,proto3,oneof" json:"cap_rule,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	// With held false, this also allows the switch to cap rule 3 if that lowers the RTP of expensive
+	// rounds. Every voter must be told. Without it, such a cluster keeps its cap rule and draw algorithm.
+	AcceptsLowerRtp bool `protobuf:"varint,4,opt,name=accepts_lower_rtp,json=acceptsLowerRtp,proto3" json:"accepts_lower_rtp,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *HoldRequest) Reset() {
@@ -72,18 +70,11 @@ func (x *HoldRequest) GetHeld() bool {
 	return false
 }
 
-func (x *HoldRequest) GetDrawAlgorithm() uint32 {
-	if x != nil && x.DrawAlgorithm != nil {
-		return *x.DrawAlgorithm
+func (x *HoldRequest) GetAcceptsLowerRtp() bool {
+	if x != nil {
+		return x.AcceptsLowerRtp
 	}
-	return 0
-}
-
-func (x *HoldRequest) GetCapRule() uint32 {
-	if x != nil && x.CapRule != nil {
-		return *x.CapRule
-	}
-	return 0
+	return false
 }
 
 type HoldResponse struct {
@@ -136,13 +127,10 @@ var File_edgereel_v1_upgrade_proto protoreflect.FileDescriptor
 
 const file_edgereel_v1_upgrade_proto_rawDesc = "" +
 	"\n" +
-	"\x19edgereel/v1/upgrade.proto\x12\vedgereel.v1\"\x8d\x01\n" +
+	"\x19edgereel/v1/upgrade.proto\x12\vedgereel.v1\"s\n" +
 	"\vHoldRequest\x12\x12\n" +
 	"\x04held\x18\x01 \x01(\bR\x04held\x12*\n" +
-	"\x0edraw_algorithm\x18\x02 \x01(\rH\x00R\rdrawAlgorithm\x88\x01\x01\x12\x1e\n" +
-	"\bcap_rule\x18\x03 \x01(\rH\x01R\acapRule\x88\x01\x01B\x11\n" +
-	"\x0f_draw_algorithmB\v\n" +
-	"\t_cap_rule\"(\n" +
+	"\x11accepts_lower_rtp\x18\x04 \x01(\bR\x0facceptsLowerRtpJ\x04\b\x02\x10\x03J\x04\b\x03\x10\x04R\x0edraw_algorithmR\bcap_rule\"(\n" +
 	"\fHoldResponse\x12\x18\n" +
 	"\apending\x18\x01 \x03(\rR\apending2M\n" +
 	"\x0eUpgradeService\x12;\n" +
@@ -180,7 +168,6 @@ func file_edgereel_v1_upgrade_proto_init() {
 	if File_edgereel_v1_upgrade_proto != nil {
 		return
 	}
-	file_edgereel_v1_upgrade_proto_msgTypes[0].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

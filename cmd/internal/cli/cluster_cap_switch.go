@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/cmd/internal/admin"
+	"github.com/edgereel/edgereel/wallet"
 	"github.com/edgereel/edgereel/wallet/jackpot"
 	"github.com/edgereel/edgereel/web/gamerules"
 )
@@ -20,7 +20,7 @@ type loweredPool struct {
 	Exponent           uint32 `json:"exponent"`
 	MaxCostBeforeMinor int64  `json:"max_cost_before_minor"`
 	MaxCostMinor       int64  `json:"max_cost_minor"` // the most of a round's cost that counts after the switch
-	// ModesUnknown is set if the node is too old to list the modes, or if the operator offers none in the pool.
+	// ModesUnknown is set if the operator offers no mode in the pool.
 	ModesUnknown bool          `json:"modes_unknown,omitempty"`
 	Modes        []loweredMode `json:"modes"` // those whose RTP falls
 }
@@ -35,22 +35,23 @@ type loweredMode struct {
 	change string
 }
 
-// readLoweredPools returns what a switch to a cap rule would take from players.
-func readLoweredPools(ctx context.Context, c *admin.Client, rule uint32) ([]loweredPool, error) {
+// readLoweredPools returns what the switch to cap rule 3 would take from players.
+func readLoweredPools(ctx context.Context, c *admin.Client) ([]loweredPool, error) {
 	list, err := c.Operator(c.Token).ListJackpots(ctx, &edgereelv1.ListJackpotsRequest{})
-	if err != nil && client.CodeOf(err) != "unknown_procedure" {
+	if err != nil {
 		return nil, fmt.Errorf("nothing was changed, because the jackpots cannot be read: %w", err)
 	}
-	return loweredPools(list, uint8(rule)), nil
+	return loweredPools(list), nil
 }
 
-func loweredPools(list *edgereelv1.ListJackpotsResponse, rule uint8) (pools []loweredPool) {
+func loweredPools(list *edgereelv1.ListJackpotsResponse) (pools []loweredPool) {
 	for _, j := range list.GetJackpots() {
 		offered := jackpot.OfferedIn(list, j)
-		before, after := offered.Pool, offered.Pool
-		if after.CapRule = max(before.CapRule, rule); !before.HasCap() || after.MaxCostMinor() >= before.MaxCostMinor() {
+		if !jackpot.LosesUnderEqualShares(offered.Pool) {
 			continue
 		}
+		before, after := offered.Pool, offered.Pool
+		after.CapRule = wallet.CapRuleEqualShares
 		pool := loweredPool{
 			Operator: j.GetOperator(), Pool: before.ID, Currency: before.Currency, Exponent: j.GetExponent(),
 			MaxCostBeforeMinor: before.MaxCostMinor(), MaxCostMinor: after.MaxCostMinor(), ModesUnknown: len(offered.Modes) == 0, Modes: []loweredMode{},
@@ -67,10 +68,10 @@ func loweredPools(list *edgereelv1.ListJackpotsResponse, rule uint8) (pools []lo
 	return pools
 }
 
-func (p loweredPool) describe(rule uint32) string {
+func (p loweredPool) describe() string {
 	money := func(minor int64) string { return amount(minor, p.Exponent, p.Currency) }
-	lines := []string{fmt.Sprintf("Under cap rule %d, jackpot %s of %s counts only the first %s of a round's cost, instead of %s.",
-		rule, p.Pool, p.Operator, money(p.MaxCostMinor), money(p.MaxCostBeforeMinor))}
+	lines := []string{fmt.Sprintf("Under cap rule 3, jackpot %s of %s counts only the first %s of a round's cost, instead of %s.",
+		p.Pool, p.Operator, money(p.MaxCostMinor), money(p.MaxCostBeforeMinor))}
 	for _, m := range p.Modes {
 		lines = append(lines, fmt.Sprintf("The RTP of mode %s of %s falls %s in a round that costs %s.", m.Mode, m.Game, m.change, money(m.HighestCostMinor)))
 	}

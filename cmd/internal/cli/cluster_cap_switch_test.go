@@ -13,18 +13,17 @@ func TestLoweredPools(t *testing.T) {
 	uncapped := []jackpot.Tier{{Name: "mini", RatePPM: 5000, OddsMinor: 1500}, {Name: "grand", RatePPM: 2500, OddsMinor: 550_000}}
 	for name, test := range map[string]struct {
 		tiers    []jackpot.Tier
-		from, to uint8
+		from     uint8
 		buyMinor int64
 		want     string
 	}{
-		"a buy between the limits": {capped, 2, 3, 37_500, "first 249.88 EUR of a round's cost, instead of 499.75 EUR.\n  The RTP of mode buy of comet falls from 99.3% to 98.3658% in a round that costs 375.00 EUR.\n  To keep"},
-		"a buy at the new limit":   {capped, 2, 3, 24_988, "so no RTP falls"},
-		"a node without modes":     {capped, 2, 3, 0, "The RTP falls in any round that costs more"},
-		"a single tier":            {capped[:1], 2, 3, 1e6, ""},
-		"no cap":                   {uncapped, 0, 3, 1e6, ""},
-		"a limit that rises":       {capped, 0, 3, 1e6, ""},
-		"a repeated switch":        {capped, 3, 3, 1e6, ""},
-		"an earlier rule":          {capped, 3, 2, 1e6, ""},
+		"a buy between the limits": {capped, 2, 37_500, "first 249.88 EUR of a round's cost, instead of 499.75 EUR.\n  The RTP of mode buy of comet falls from 99.3% to 98.3658% in a round that costs 375.00 EUR.\n  To keep"},
+		"a buy at the new limit":   {capped, 2, 24_988, "so no RTP falls"},
+		"a pool without modes":     {capped, 2, 0, "The RTP falls in any round that costs more"},
+		"a single tier":            {capped[:1], 2, 1e6, ""},
+		"no cap":                   {uncapped, 0, 1e6, ""},
+		"a limit that rises":       {capped, 0, 1e6, ""},
+		"a repeated switch":        {capped, 3, 1e6, ""},
 	} {
 		j := jackpot.Describe(&jackpot.Pool{ID: "gold", Currency: "EUR", CapRule: test.from, Tiers: test.tiers})
 		j.Exponent = 2
@@ -36,8 +35,8 @@ func TestLoweredPools(t *testing.T) {
 			}
 		}
 		var got strings.Builder
-		for _, pool := range loweredPools(list, test.to) {
-			got.WriteString(pool.describe(uint32(test.to)))
+		for _, pool := range loweredPools(list) {
+			got.WriteString(pool.describe())
 		}
 		if !strings.Contains(got.String(), test.want) || test.want == "" && got.Len() > 0 {
 			t.Errorf("%s: got %q, want %q", name, &got, test.want)

@@ -14,8 +14,6 @@ import (
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/cmd/internal/admin"
 	"github.com/edgereel/edgereel/cmd/internal/roll"
-	"github.com/edgereel/edgereel/gamelogic"
-	"github.com/edgereel/edgereel/internal/stamp"
 	"github.com/edgereel/edgereel/node/config"
 )
 
@@ -44,9 +42,6 @@ func (f rollFlags) roll(ctx context.Context, std *streams, to, restart, check st
 			return nil, nil, err
 		}
 		r.Nodes, regions[n.Name] = append(r.Nodes, caller), n.Region
-	}
-	r.Drain = func(ctx context.Context, node string) error {
-		return h.Step(ctx, func(n *client.NodeCaller) error { return n.Drain(ctx, node) })
 	}
 	shell := func(script string) func(context.Context, string) error {
 		return func(ctx context.Context, node string) error {
@@ -79,7 +74,7 @@ type upgradeReport struct {
 	Nodes   []string `json:"nodes"` // the nodes that were restarted, in order; with --dry-run, those that would be
 	// StoppedNodes lists the edges that were not running, so that their release is unknown.
 	StoppedNodes []string `json:"stopped_nodes,omitempty"`
-	// LoweredPools lists the jackpots that count less of a round's cost after the switch that --cap-rule asks for.
+	// LoweredPools lists the jackpots that count less of a round's cost after the activation.
 	LoweredPools []loweredPool `json:"lowered_pools,omitempty"`
 }
 
@@ -94,9 +89,11 @@ func checkedNodes(r *roll.Roll) string {
 func (*clusterUpgrade) Help() string {
 	return `Runs your restart command for one node at a time, edge nodes first and leaders last.
 The command receives NODE, REGION and RELEASE in its environment, and must stop the
-node with SIGTERM. A v0.1.0 node is drained first, and accepts no players until it
-is restarted. Use --check, which gets the same variables, to test that each host can be
-reached and has the new package.
+node with SIGTERM. Use --check, which gets the same variables, to test that each host
+can be reached and has the new package.
+
+The cluster must run v0.8.0 or newer, and must have activated it. For an older one,
+the command restarts nothing and prints the steps.
 
 The upgrade stops if replicas diverge, the cluster causes a round to fail, none of a
 node's key providers responds, or a node does not come back. Run it again to
@@ -151,20 +148,14 @@ func (c *clusterUpgrade) Run(ctx context.Context, std *streams, parsed *kong.Con
 }
 
 func (c *clusterUpgrade) nothingRestarted(r *roll.Roll) string {
-	text := fmt.Sprintf("%s run %s already, so this command restarted nothing.", checkedNodes(r), c.To)
-	if roll.IsInvented(c.To) {
-		text += fmt.Sprintf(" Earlier guides gave that number to any release. To upgrade to the release of this command, pass --to %s.", stamp.Release)
-	}
-	return text
+	return fmt.Sprintf("%s run %s already, so this command restarted nothing.", checkedNodes(r), c.To)
 }
 
 // clusterActivate is `edgereel cluster activate`.
 type clusterActivate struct {
 	rollFlags
-	DryRun        bool    `help:"Only check that all nodes are healthy and run the same release, and show what --cap-rule would change."`
-	Approvals     *string `help:"Choose how approvers are identified: by-token or by-name. Required if the cluster has never chosen." enum:"by-token,by-name" placeholder:"MODE"`
-	DrawAlgorithm *uint32 `help:"Also switch new seeds to this draw algorithm, which must be 2." placeholder:"N"`
-	CapRule       *uint32 `help:"Also switch capped jackpot tiers to this rule, which must be 2 or 3." placeholder:"N"`
+	DryRun    bool    `help:"Only check that all nodes are healthy and run the same release, and show which RTPs would fall."`
+	Approvals *string `help:"Choose how approvers are identified: by-token or by-name. Required if the cluster has never chosen." enum:"by-token,by-name" placeholder:"MODE"`
 }
 
 func (*clusterActivate) Help() string {
@@ -175,37 +166,21 @@ binary stops.
 A cluster that has never chosen its approvals needs --approvals. Without it, the command
 changes nothing, and lists the callers that by-token affects.
 
-A cluster that comes from v0.4.0 keeps draw algorithm 1, with which the house could
-choose an outcome through the round number. Pass --draw-algorithm 2, now or later, once
-your auditors and players have verifiers of v0.5.0 or newer. This cannot be undone either.
-
-An upgraded cluster keeps its rule for capped jackpot tiers. Under rules 1 and 2, a full
-pot can take thousands of rounds to drop, and rule 1 also delays losing spins. Pass
---cap-rule 3 once all verifiers are of v0.7.0 or newer; those of v0.6.0 know rule 2. The
-pots keep their funds and mean odds, but expensive rounds can return less. The command
-names each such pool and mode, so run it with --dry-run first. A cluster never returns to
-an earlier rule.
+A cluster that still has draw algorithm 1, or cap rule 1 or 2, switches to algorithm 2
+and rule 3, so its auditors and players need verifiers of v0.7.0 or newer. The pots keep
+their funds and mean odds, but expensive rounds can return less. The command first names
+each such pool and mode, so run it with --dry-run to see them in advance.
 
 Exit codes: 0 active, 1 rejected or timed out (run it again), 2 usage.
 
 Examples:
-  edgereel cluster activate --cap-rule 3 --dry-run
+  edgereel cluster activate --dry-run
   edgereel cluster activate
-  edgereel cluster activate --approvals by-token
-  edgereel cluster activate --draw-algorithm 2 --cap-rule 3`
+  edgereel cluster activate --approvals by-token`
 }
 
 // Run finalizes the upgrade.
 func (c *clusterActivate) Run(ctx context.Context, std *streams) error {
-	if c.DrawAlgorithm != nil && *c.DrawAlgorithm != uint32(gamelogic.AlgorithmSeedsAndStep) {
-		return usage("--draw-algorithm must be 2; omit it to keep the cluster's algorithm")
-	}
-	var capRule uint32
-	if c.CapRule != nil {
-		if capRule = *c.CapRule; capRule != 2 && capRule != 3 {
-			return usage("--cap-rule must be 2 or 3; omit it to keep the cluster's rule")
-		}
-	}
 	r, cluster, err := c.roll(ctx, std, "", "", "")
 	if err != nil {
 		return err
@@ -214,14 +189,13 @@ func (c *clusterActivate) Run(ctx context.Context, std *streams) error {
 	if err := c.checkApprovals(ctx, std, cluster); err != nil {
 		return err
 	}
-	if c.DrawAlgorithm != nil || c.CapRule != nil {
-		if err := r.CanSwitch(ctx, capRule); err != nil {
-			return err
-		}
+	release, err := r.Release(ctx)
+	if err != nil {
+		return err
 	}
 	var lowered []loweredPool
-	if c.CapRule != nil {
-		if lowered, err = readLoweredPools(ctx, cluster, capRule); err != nil {
+	if roll.Switches(release) {
+		if lowered, err = readLoweredPools(ctx, cluster); err != nil {
 			return err
 		}
 	}
@@ -231,21 +205,13 @@ func (c *clusterActivate) Run(ctx context.Context, std *streams) error {
 		notice = std.err
 	}
 	for _, pool := range lowered {
-		fmt.Fprint(notice, pool.describe(capRule))
+		fmt.Fprint(notice, pool.describe())
 	}
-	activate := r.Activate
-	if c.DryRun {
-		activate = r.Release
+	if !c.DryRun {
+		release, err = r.Activate(ctx)
 	}
-	release, err := activate(ctx)
 	if err == nil && c.asks(config.ApprovalsByToken) && !c.DryRun {
 		err = requireTokens(ctx, cluster, "chosen at the activation of "+release)
-	}
-	if err == nil && c.DrawAlgorithm != nil && !c.DryRun {
-		err = r.SwitchDraws(ctx, *c.DrawAlgorithm)
-	}
-	if err == nil && c.CapRule != nil && !c.DryRun {
-		capRule, err = r.SwitchCaps(ctx, capRule)
 	}
 	if err != nil {
 		return err
@@ -258,12 +224,6 @@ func (c *clusterActivate) Run(ctx context.Context, std *streams) error {
 		result += tokensRequired + "\n"
 	} else if c.asks(config.ApprovalsByName) {
 		result += "Dual approval accepts unverified names. The next activation asks again, unless node.yaml has \"approvals: by-name\".\n"
-	}
-	if c.DrawAlgorithm != nil {
-		result += "New seeds use draw algorithm 2.\n"
-	}
-	if c.CapRule != nil {
-		result += fmt.Sprintf("Capped jackpot tiers use cap rule %d.\n", capRule)
 	}
 	if c.DryRun {
 		result = checkedNodes(r) + " are healthy and run %s. Nothing was changed.\n"

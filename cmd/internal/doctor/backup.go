@@ -43,10 +43,10 @@ func readBackup(ctx context.Context, c *admin.Client, node string) (*edgereelv1.
 	return res, err
 }
 
-// Notes returns the ages of the backup and its drill, or advice if they are not set up, the exposed
-// releases, and the areas on which others depend. They are not problems of the running cluster, which Diagnose reports.
+// Notes returns the ages of the backup and its drill, or advice if they are not set up,
+// and the areas on which others depend. They are not problems of the running cluster, which Diagnose reports.
 func Notes(nodes []Node) []finding.Finding {
-	return slices.Concat(reviewBackup(nodes).notes, exposedReleases(nodes), areaNotes(nodes))
+	return slices.Concat(reviewBackup(nodes).notes, areaNotes(nodes))
 }
 
 func (c *cluster) backup() {

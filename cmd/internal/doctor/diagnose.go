@@ -277,12 +277,18 @@ func (c *cluster) games() {
 	}
 }
 
+// awaitsSwitch reports whether a node has an earlier draw algorithm or cap rule. Both are 0 while unknown.
+func awaitsSwitch(n Node) bool {
+	capRule := max(n.Status.GetCapRule(), n.Status.GetLaterCapRule())
+	return n.Status.GetDrawAlgorithm() == 1 || capRule == 1 || capRule == 2
+}
+
 func (c *cluster) builds() {
 	if slices.ContainsFunc(c.nodes, func(n Node) bool { return n.Status.GetHeld() }) {
 		c.warn("upgrade", "it is not activated, so the rules of the previous release still apply", "run `edgereel cluster activate` once you are sure that you will not roll back")
-	} else if slices.ContainsFunc(c.nodes, func(n Node) bool { return n.Status.GetDrawAlgorithm() == 1 }) {
-		c.warn("draws", "new seeds use draw algorithm 1, so a proof cannot show that the house did not choose an outcome through the round number",
-			"run `edgereel cluster activate --draw-algorithm 2` once auditors and players have verifiers of v0.5.0 or newer; older ones reject its rounds, and you cannot switch back")
+	} else if slices.ContainsFunc(c.nodes, awaitsSwitch) {
+		c.warn("draws", "the cluster has not switched to draw algorithm 2 and cap rule 3, which make its proofs complete and let a full pot drop within a few rounds",
+			"once all nodes run this release, see which RTPs fall with `edgereel cluster activate --dry-run`, and then run `edgereel cluster activate`")
 	}
 	builds := map[string][]string{}
 	for _, n := range c.nodes {

@@ -63,7 +63,6 @@ func (c *cluster) pools(found *edgereelv1.ListJackpotsResponse) {
 		case jackpot.StatusPaused:
 			c.warn(check, "it is paused, so its games are played without it", "to resume it, remove `paused` from the operator's catalogue")
 		case jackpot.StatusActive:
-			c.capRule(check, j)
 			c.costLimit(check, j, jackpot.OfferedIn(found, j))
 		}
 	}
@@ -73,24 +72,6 @@ func (c *cluster) pools(found *edgereelv1.ListJackpotsResponse) {
 				fmt.Sprintf("tier %s has ended with %s that players cannot win", pot.GetTier(), moneytext.OfCode(a.GetFundMinor(), pot.GetCurrency())),
 				"move the money to another pot with `edgereel operator jackpots adjust`")
 		}
-	}
-}
-
-// capRule recommends a later rule for a pool that suffers from its own.
-func (c *cluster) capRule(check string, j *edgereelv1.Jackpot) {
-	const advice = "once all verifiers are of v0.7.0 or newer, run `edgereel cluster activate --cap-rule 3`, first with `--dry-run`"
-	capped := 0
-	for _, t := range j.GetPool().GetTiers() {
-		if t.GetCapMinor() != 0 {
-			capped++
-		}
-	}
-	switch {
-	case j.GetCapRule() == 1:
-		c.warn(check, "it has cap rule 1, so a full pot can take thousands of rounds to drop, and about 50 losing spins wait for the registry for each prize of a capped tier",
-			advice+"; with verifiers of v0.6.0, `--cap-rule 2` ends the waiting")
-	case j.GetCapRule() == 2 && capped > 1:
-		c.warn(check, "it has cap rule 2 and several capped tiers, so a full pot can take thousands of rounds to drop", advice)
 	}
 }
 

@@ -37,18 +37,18 @@ func TestJackpots(t *testing.T) {
 	}
 }
 
-func TestJackpots_RecommendsCapRule3IfAFullPotIsSlow(t *testing.T) {
-	one := []*edgereelv1.JackpotTier{{OddsMinor: 500}, {CapMinor: 500}}
-	two := []*edgereelv1.JackpotTier{{CapMinor: 500}, {CapMinor: 9000}}
-	for _, test := range []struct {
-		rule  uint32
-		tiers []*edgereelv1.JackpotTier
-		want  bool
-	}{{1, one, true}, {2, one, false}, {2, two, true}, {3, two, false}} {
-		c := &cluster{}
-		c.pools(&edgereelv1.ListJackpotsResponse{Jackpots: []*edgereelv1.Jackpot{{Status: "active", CapRule: test.rule, Pool: &edgereelv1.JackpotPool{Tiers: test.tiers}}}})
-		if strings.Contains(fmt.Sprint(c.found), "--cap-rule 3") != test.want {
-			t.Errorf("%+v: got %v", test, c.found)
+func TestBuilds_NamesTheCommandThatSwitches(t *testing.T) {
+	for status, want := range map[*edgereelv1.StatusResponse]bool{
+		{DrawAlgorithm: 1, CapRule: 3}:                  true,
+		{DrawAlgorithm: 2, CapRule: 1}:                  true,
+		{DrawAlgorithm: 2, CapRule: 2}:                  true,
+		{DrawAlgorithm: 2, CapRule: 2, LaterCapRule: 3}: false,
+		{DrawAlgorithm: 2, CapRule: 3}:                  false,
+		{}:                                              false,
+	} {
+		c := &cluster{nodes: []Node{{Status: status}}}
+		if c.builds(); strings.Contains(fmt.Sprint(c.found), "edgereel cluster activate --dry-run") != want {
+			t.Errorf("%v: got %v", status, c.found)
 		}
 	}
 }

@@ -17,7 +17,6 @@ type fakeCluster struct {
 
 	nodes     map[string]*fakeNode
 	restarted []string
-	switches  int
 	// onRestart is called when a node has its new program.
 	onRestart func(n *fakeNode)
 	// script has what happens later; the first question after its time brings it about.
@@ -33,8 +32,8 @@ type fakeNode struct {
 	cluster       *fakeCluster
 	name, version string
 	held, down    bool
-	// first is of v0.1.0, which cannot hold.
-	first bool
+	// pending lists the groups whose version is older than the node's.
+	pending []uint32
 	// unreached is down for the operator alone.
 	unreached bool
 	metrics   []*edgereelv1.Metric
@@ -50,7 +49,7 @@ func newFake(to string) *fakeCluster {
 	}
 	c.Restart = func(_ context.Context, name string) error {
 		n := c.nodes[name]
-		n.version, n.down, n.first, n.metrics = c.To, false, false, nil
+		n.version, n.down, n.pending, n.metrics = c.To, false, nil, nil
 		c.restarted = append(c.restarted, name)
 		c.onRestart(n)
 		return nil
@@ -84,7 +83,7 @@ func (n *fakeNode) Status(context.Context) (*edgereelv1.StatusResponse, error) {
 	}
 	voters := []string{"a", "b", "c"}
 	status := &edgereelv1.StatusResponse{
-		Node: n.name, Version: n.version, Held: n.held, Registry: &edgereelv1.RegistryStatus{Voters: voters},
+		Node: n.name, Version: n.version, VersionFromSource: true, Held: n.held, Registry: &edgereelv1.RegistryStatus{Voters: voters},
 	}
 	if slices.Contains(voters, n.name) {
 		status.Shards = []*edgereelv1.ShardStatus{{Shard: 1, Leader: "a", ShardSeq: 9, Voters: voters}}
@@ -112,18 +111,10 @@ func (n *fakeNode) HashAt(context.Context, uint32, uint64) (string, error) {
 
 func (n *fakeNode) Hold(_ context.Context, held bool) ([]uint32, error) {
 	err := n.answers()
-	if err == nil && n.first {
-		err = &client.Error{Effect: client.NotApplied, Code: "unknown_procedure"}
-	}
 	if err == nil {
 		n.held = held
 	}
-	return nil, err
+	return n.pending, err
 }
 
-func (n *fakeNode) SwitchDraws(context.Context, uint32) error { return n.answers() }
-
-func (n *fakeNode) SwitchCaps(context.Context, uint32) error {
-	n.cluster.switches++
-	return n.answers()
-}
+func (n *fakeNode) Activate(ctx context.Context) ([]uint32, error) { return n.Hold(ctx, false) }

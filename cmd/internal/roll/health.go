@@ -8,7 +8,6 @@ import (
 	"maps"
 	"math"
 	"slices"
-	"strings"
 	"time"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
@@ -24,7 +23,7 @@ const (
 	registry = 0
 )
 
-// node holds one node's status and metrics. v0.1.0 nodes return no metrics.
+// node holds one node's status and metrics.
 type node struct {
 	*edgereelv1.StatusResponse
 
@@ -82,7 +81,7 @@ func (r *Roll) ask(ctx context.Context) (all nodes, _ error) {
 		status, err := caller.Status(limited)
 		cancel()
 		if client.CodeOf(err) == "wrong_role" {
-			return nil, fmt.Errorf("%s rejects the token: it needs the admin role, and for nodes up to v0.2.0 also the auditor role: %w", caller.Name(), err)
+			return nil, fmt.Errorf("%s rejects the token: it needs the admin role: %w", caller.Name(), err)
 		}
 		if err != nil {
 			if silent.down = fmt.Errorf("%w (see its log): %w", silent.down, err); refused(err) {
@@ -91,8 +90,11 @@ func (r *Roll) ask(ctx context.Context) (all nodes, _ error) {
 			all = append(all, silent)
 			continue
 		}
+		if err := (node{StatusResponse: status}).checkAge(); err != nil {
+			return nil, err
+		}
 		told, err := caller.Telemetry(ctx)
-		if err != nil && !firstRelease(err) {
+		if err != nil {
 			return nil, fmt.Errorf("%s returned no metrics: %w", caller.Name(), err)
 		}
 		all = append(all, node{StatusResponse: status, metrics: told.GetMetrics(), caller: caller})
@@ -142,8 +144,7 @@ func (all nodes) check() error {
 }
 
 // checkVerdicts returns an error unless the leaders can do without any one voter. A voter that is
-// down is the next to be restarted, so it is enough that the others are healthy. Groups with a
-// voter of v0.4.0 or older have no verdict, and rely on check and agree alone.
+// down is the next to be restarted, so it is enough that the others are healthy.
 func (all nodes) checkVerdicts() error {
 	v := all.view()
 	for _, u := range v.Health().Unhealthy {
@@ -185,9 +186,6 @@ func (n node) alive() (names []string) {
 	return names
 }
 
-// unreadableSegments is how v0.2.0 reports lost history, which must not prevent an upgrade.
-const unreadableSegments = "segments of its journal cannot be read"
-
 func (n node) check() error {
 	if up := n.sums("edgereel_key_provider_up", "provider"); len(up) > 0 && slices.Max(slices.Collect(maps.Values(up))) == 0 {
 		return finalError{fmt.Errorf("no key provider of %s responds, so the node could not restart: see `edgereel node wrap`", n.GetNode())}
@@ -202,7 +200,7 @@ func (n node) check() error {
 		switch {
 		case len(s.GetVoters()) > 0 && len(s.GetVoters()) < 3:
 			return finalError{fmt.Errorf("shard %d has %d voters and would lose its quorum during a restart: invite another voter", s.GetShard(), len(s.GetVoters()))}
-		case s.GetTrouble() != "" && !strings.Contains(s.GetTrouble(), unreadableSegments):
+		case s.GetTrouble() != "":
 			return fmt.Errorf("shard %d: %s", s.GetShard(), s.GetTrouble())
 		case s.GetLeader() == "":
 			return fmt.Errorf("shard %d has no leader", s.GetShard())

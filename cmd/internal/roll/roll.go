@@ -28,8 +28,7 @@ type Caller interface {
 	Telemetry(ctx context.Context) (*edgereelv1.GetTelemetryResponse, error)
 	HashAt(ctx context.Context, shard uint32, seq uint64) (string, error)
 	Hold(ctx context.Context, held bool) (pending []uint32, err error)
-	SwitchDraws(ctx context.Context, algorithm uint32) error
-	SwitchCaps(ctx context.Context, rule uint32) error
+	Activate(ctx context.Context) (pending []uint32, err error)
 }
 
 // Roll is one upgrade or rollback. It is not safe for concurrent use.
@@ -40,9 +39,6 @@ type Roll struct {
 	Restart func(ctx context.Context, node string) error
 	// Check, if not nil, must succeed for every node but the stopped edges before any is restarted.
 	Check func(ctx context.Context, node string) error
-	// Drain makes a node transfer its leaderships and refuse new ones until it
-	// restarts.
-	Drain func(ctx context.Context, node string) error
 	// Pause is how long to monitor the cluster after each restart. Within is the
 	// timeout for restarting a node. It applies again to the wait for the cluster to
 	// become healthy.
@@ -73,66 +69,35 @@ func (r *Roll) Run(ctx context.Context) (restarted []string, err error) {
 	restarted = r.rollBackStopped(ctx, all)
 	for err == nil && len(all.todo(r.To)) > 0 {
 		next := all.todo(r.To)[0]
-		// Keep the cluster from activating a new ledger version during the restarts.
-		// v0.1.0 nodes do not support this request. That is safe, because no new
-		// version activates while a voter runs v0.1.0.
-		if _, err := all.hold(ctx, true); err != nil {
+		if err := all.hold(ctx); err != nil {
 			return restarted, err
 		}
-		var drained bool
-		if drained, err = next.ofFirstRelease(ctx); drained {
-			all, err = r.drain(ctx, next.GetNode())
-		}
-		if err == nil {
-			r.Tell("%s: restarting, from %s to %s", next.GetNode(), cmp.Or(next.GetVersion(), "stopped"), r.To)
-			restarted = append(restarted, next.GetNode())
-			all, err = r.restartNode(ctx, next.GetNode(), all)
-		}
-		if err != nil && drained {
-			err = fmt.Errorf("%w; %s was drained, and takes no players until it is restarted", err, next.GetNode())
-		}
+		r.Tell("%s: restarting, from %s to %s", next.GetNode(), cmp.Or(next.GetVersion(), "stopped"), r.To)
+		restarted = append(restarted, next.GetNode())
+		all, err = r.restartNode(ctx, next.GetNode(), all)
 	}
 	if err == nil && len(restarted) > 0 {
-		_, err = all.hold(ctx, true)
+		err = all.hold(ctx)
 	}
 	return restarted, err
-}
-
-// ofFirstRelease reports whether the node is up and runs v0.1.0. Such a node must be
-// drained before a restart, because it can return wrong sequence numbers if it is
-// stopped while leading a shard. Later releases shut down safely.
-func (n node) ofFirstRelease(ctx context.Context) (bool, error) {
-	if n.isDown() {
-		return false, nil
-	}
-	_, err := n.caller.Hold(ctx, true)
-	if err != nil && !firstRelease(err) {
-		return false, fmt.Errorf("%s: %w", n.GetNode(), err)
-	}
-	return err != nil, nil
-}
-
-// drain makes the node transfer leadership of all its shards. That can take a while,
-// so drain then checks the cluster's health again and returns the current status of
-// all nodes.
-func (r *Roll) drain(ctx context.Context, name string) (nodes, error) {
-	r.Tell("%s: draining", name)
-	if err := r.retry().until(ctx, func() error { return r.Drain(ctx, name) }); err != nil {
-		return nil, fmt.Errorf("drain %s: %w", name, err)
-	}
-	return r.awaitHealthy(ctx, r.retry(), nodes.serve)
 }
 
 // begin waits until the restarts can start safely and returns the state of the
 // cluster.
 func (r *Roll) begin(ctx context.Context) (nodes, error) {
 	r.touched = nil
+	if precedes(r.To, oldestRelease) {
+		return nil, fmt.Errorf("no node was restarted, because a cluster cannot roll to v%s, which is older than v%s", r.To, oldestRelease)
+	}
 	if err := r.checkHosts(ctx); err != nil {
 		return nil, err
 	}
 	all, err := r.awaitHealthy(ctx, r.retry(), func(all nodes) error { return all.serveButOne(r.To) })
 	if err == nil {
 		err = all.mayGoTo(r.To)
+	}
+	if err == nil {
+		err = all.checkActivated(ctx)
 	}
 	if err != nil {
 		return nil, err
@@ -204,15 +169,15 @@ func (r *Roll) awaitOneRelease(ctx context.Context) (all nodes, release string, 
 	return all, release, nil
 }
 
-// Activate allows every node to switch to the new ledger version, and waits until all
-// Raft groups use that version.
+// Activate allows every node to switch to the new rules, and waits until all Raft groups use
+// them. The caller must first show the RTPs that fall; see [Switches].
 func (r *Roll) Activate(ctx context.Context) (release string, err error) {
 	all, release, err := r.awaitOneRelease(ctx)
 	if err != nil {
 		return "", err
 	}
 	err = r.retry().until(ctx, func() error {
-		pending, err := all.hold(ctx, false)
+		pending, err := all.release(ctx)
 		if err == nil && len(pending) > 0 {
 			err = fmt.Errorf("groups of %q still use the earlier version", pending)
 		}
@@ -224,16 +189,32 @@ func (r *Roll) Activate(ctx context.Context) (release string, err error) {
 	return release, nil
 }
 
-// hold sets or clears the upgrade hold on every node that is up. The hold keeps the
-// cluster from activating a newer ledger version. The result lists the nodes whose
-// Raft groups still use an older version.
-func (all nodes) hold(ctx context.Context, held bool) (pending []string, err error) {
+// hold sets the upgrade hold on every node that is up, which is enough to keep the cluster from
+// activating newer rules during the restarts.
+func (all nodes) hold(ctx context.Context) error {
 	for _, n := range all {
 		if n.down != nil {
-			continue // skip it: the hold on the other nodes is enough to block activation
+			continue
 		}
-		groups, err := n.caller.Hold(ctx, held)
-		if err != nil && !firstRelease(err) {
+		pending, err := n.caller.Hold(ctx, true)
+		if err != nil {
+			return fmt.Errorf("%s: %w", n.GetNode(), err)
+		}
+		if len(pending) > 0 && n.runsOldest() {
+			return notActivated(n.GetNode())
+		}
+	}
+	return nil
+}
+
+// release lets every node that is up activate, and returns those whose groups have not done so yet.
+func (all nodes) release(ctx context.Context) (pending []string, err error) {
+	for _, n := range all {
+		if n.down != nil {
+			continue
+		}
+		groups, err := n.caller.Activate(ctx)
+		if err != nil {
 			return nil, fmt.Errorf("%s: %w", n.GetNode(), err)
 		}
 		if len(groups) > 0 {
@@ -242,10 +223,6 @@ func (all nodes) hold(ctx context.Context, held bool) (pending []string, err err
 	}
 	return pending, nil
 }
-
-// firstRelease reports whether a call failed because the node does not implement the
-// RPC. Callers use this to recognize v0.1.0 nodes.
-func firstRelease(err error) bool { return client.CodeOf(err) == "unknown_procedure" }
 
 // refused reports whether err is a permanent rejection, such as an invalid token.
 func refused(err error) bool {

@@ -29,46 +29,11 @@ func bubble(t *testing.T, name string, test func(*testing.T)) {
 func TestRun_UpgradesDespiteLostHistory(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newFake(later)
-		c.nodes["a"].change = func(s *edgereelv1.StatusResponse) {
-			s.Shards[0].Trouble = "1 segments of its journal cannot be read, the first from sequence 1 on" // v0.2.0
-		}
 		c.nodes["b"].change = func(s *edgereelv1.StatusResponse) {
 			s.Shards[0].Missing = []*edgereelv1.SequenceRange{{FromSeq: 1, ToSeq: 4096}}
 			s.Shards[0].Lost = s.Shards[0].GetMissing()
 		}
 		c.runs(t, "edge b c a", "")
-	})
-}
-
-// A node of v0.1.0 is restarted only once it leads nothing.
-func TestRun_DrainsFirstRelease(t *testing.T) {
-	bubble(t, "drained", func(t *testing.T) {
-		c := newFake(later)
-		c.nodes["a"].first, c.nodes["c"].first = true, true
-		tries := 0
-		c.Drain = func(_ context.Context, node string) error {
-			if tries++; tries == 1 {
-				return errors.New("a shard is left")
-			}
-			c.restarted = append(c.restarted, "drain-"+node)
-			return nil
-		}
-		c.runs(t, "edge b drain-c c drain-a a", "")
-	})
-	bubble(t, "never drained", func(t *testing.T) {
-		c := newFake(later)
-		c.nodes["c"].first = true
-		c.Drain = func(context.Context, string) error { return errors.New("a shard is left") }
-		c.runs(t, "edge b", "a shard is left; c was drained, and takes no players until it is restarted")
-	})
-	bubble(t, "another dies meanwhile", func(t *testing.T) {
-		c := newFake(later)
-		c.nodes["c"].first = true
-		c.Drain = func(context.Context, string) error {
-			c.nodes["b"].down = true
-			return nil
-		}
-		c.runs(t, "edge b", "c was drained")
 	})
 }
 

@@ -3,9 +3,6 @@ package roll
 import (
 	"fmt"
 	"slices"
-	"strings"
-
-	"github.com/edgereel/edgereel/internal/stamp"
 )
 
 // serveButOne checks that all nodes are up, but tolerates one down node at the start
@@ -43,34 +40,10 @@ func (all nodes) mayGoTo(release string) error {
 	if len(voters) == 0 || slices.ContainsFunc(voters, open) {
 		return nil
 	}
-	if !precedes(release, voters[0].GetVersion()) {
-		return fmt.Errorf("%[1]s is activated, and earlier guides gave the number %[2]s to v%[3]s or older, which may be unable to read its data: "+
-			"if %[2]s really is a later release, run this command with its binary", voters[0].GetVersion(), release, lastRenumbered)
-	}
 	return fmt.Errorf("%s is activated, and a node running %s may be unable to read its data: upgrade to a later release instead", voters[0].GetVersion(), release)
 }
 
-// lastRenumbered is the last release whose builds could be given any version. Its guides and
-// the earlier ones used 1.0.0, 1.1.0 and 1.2.0.
-const lastRenumbered = "0.5.0"
-
-// IsInvented reports whether a version is like those of the earlier guides, and no release that
-// this build knows.
-func IsInvented(release string) bool {
-	return strings.HasPrefix(release, "1.") && precedes(stamp.Release, "1.0.0")
-}
-
-// isNewerThan reports whether the node may run a later source than the given release.
-func (n node) isNewerThan(release string) bool {
-	version := n.GetVersion()
-	switch {
-	case n.GetVersionFromSource() && precedes(version, "1.0.0") && IsInvented(release):
-		return true
-	case !n.GetVersionFromSource() && precedes(lastRenumbered, version) && !precedes(stamp.Release, release):
-		version = lastRenumbered
-	}
-	return precedes(release, version)
-}
+func (n node) isNewerThan(release string) bool { return precedes(release, n.GetVersion()) }
 
 // precedes reports whether the first release is older than the second. It returns
 // false if either is not of the form major.minor.patch.

@@ -8,8 +8,8 @@ import (
 )
 
 // QuorumWithoutSelf reports whether every group in which this node votes would still
-// have a quorum if the node stopped. Gossip can only veto the verdicts: it covers voters of
-// v0.4.0, which send no health reports, and those that are about to stop.
+// have a quorum if the node stopped. Gossip can only veto the verdicts: it covers the
+// voters that are about to stop.
 func (ro *Roster) QuorumWithoutSelf(verdict func(group uint32, voters []string) *edgereelv1.GroupHealth) bool {
 	voters := map[uint32][]string{}
 	if ro.RegistryLog != nil {

@@ -8,7 +8,6 @@ import (
 	"slices"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/node/mesh/meshcall"
 	"github.com/edgereel/edgereel/node/shards/replica"
 	"github.com/edgereel/edgereel/node/shards/voters"
 )
@@ -40,10 +39,7 @@ func (s *Service) IsMember(ctx context.Context, leader string, group uint32) (bo
 	ctx, cancel := context.WithTimeout(ctx, operateTimeout)
 	defer cancel()
 	reply, err := s.Mesh.Call(ctx, leader, MethodMember, binary.BigEndian.AppendUint32(nil, group))
-	switch {
-	case meshcall.OlderBuild(err):
-		return true, nil // an older release does not implement the check
-	case err != nil:
+	if err != nil {
 		return false, fmt.Errorf("ask the group's leader %q: %w", leader, err)
 	}
 	return len(reply) == 1 && reply[0] == 1, nil

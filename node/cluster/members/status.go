@@ -68,9 +68,9 @@ func (s *Service) Status(ctx context.Context, req *edgereelv1.StatusRequest) (*e
 	}
 	res.VersionFromSource, res.DrawAlgorithm = true, uint32(s.DrawAlgorithm())
 	if res.GetDrawAlgorithm() != 0 {
-		// The command `cluster activate --cap-rule 2` of v0.6.0 waits for exactly that number.
+		// The commands of v0.8.0 also read LaterCapRule.
 		if res.CapRule = uint32(s.Roster.Registry.State().CapRule()); res.GetCapRule() > wallet.CapRuleShard {
-			res.CapRule, res.LaterCapRule = wallet.CapRuleShard, res.GetCapRule()
+			res.LaterCapRule = res.GetCapRule()
 		}
 	}
 	res.ShardIds = shards.ServingIDs()

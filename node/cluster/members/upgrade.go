@@ -12,7 +12,6 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/consensus"
-	"github.com/edgereel/edgereel/node/gateway"
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/wallet"
@@ -22,17 +21,21 @@ import (
 // activate`.
 const holdFile = "upgrade.held"
 
-// Hold keeps this node's Raft groups at their current ledger version during an
-// upgrade, so that the upgrade can still be rolled back. It works by making the node
-// report the current ledger version as its maximum. A group activates a newer version
-// only once all its voters report support for it (PROTOCOL 3).
+// Hold keeps this node's Raft groups at their current versions during an upgrade, so that the
+// upgrade can still be rolled back. It works by making the node report those versions as its
+// maximum. A group activates a newer version only once all its voters report support for it
+// (PROTOCOL 3). No hold keeps a group below the floor.
 type Hold struct {
-	DataDir string
-	Groups  *atomic.Pointer[[]*consensus.Group]
+	DataDir  string
+	Groups   *atomic.Pointer[[]*consensus.Group]
+	Registry func() *registry.State
 	// ApprovalsUnchosen reports whether the cluster accepts approvers' names only by default.
 	ApprovalsUnchosen func() bool
+	// IsNew reports whether the node has started without data, and so comes from no earlier release.
+	IsNew func() bool
 
-	released atomic.Bool
+	// released and acceptsLowerRTP are what the last request to this process has said.
+	released, acceptsLowerRTP atomic.Bool
 }
 
 // lastVersionWithoutChoice is the last ledger version that a cluster activates without a choice of its approvals.
@@ -48,7 +51,14 @@ func (h *Hold) held() bool {
 // awaitsChoice leaves the activation to `cluster activate`, which asks for the approvals, even if
 // the nodes were restarted without `cluster upgrade`.
 func (h *Hold) awaitsChoice() bool {
-	return h.Groups.Load() != nil && !h.released.Load() && h.ApprovalsUnchosen() && h.presentVersion() == lastVersionWithoutChoice
+	return h.Groups.Load() != nil && !h.released.Load() && !h.IsNew() && h.ApprovalsUnchosen() &&
+		!h.Registry().Activated() && h.presentVersion() <= lastVersionWithoutChoice
+}
+
+// awaitsAcceptance leaves the registry's newest rules to `cluster activate`, which first shows the
+// RTPs that they lower.
+func (h *Hold) awaitsAcceptance() bool {
+	return !h.acceptsLowerRTP.Load() && h.Registry().SwitchMayLowerRTP()
 }
 
 // MaxVersion returns the highest ledger version that this node allows its groups to
@@ -61,7 +71,7 @@ func (h *Hold) MaxVersion() uint8 {
 }
 
 func (h *Hold) presentVersion() uint8 {
-	present := uint8(1)
+	present := wallet.MinVersion
 	if groups := h.Groups.Load(); groups != nil {
 		for _, g := range *groups {
 			g.View(func(s *wallet.Shard) { present = max(present, s.Head().Version) })
@@ -70,11 +80,10 @@ func (h *Hold) presentVersion() uint8 {
 	return present
 }
 
-// MaxRules returns the newest rules of the registry that this node allows, or 0 to allow only
-// those that came with MaxVersion.
+// MaxRules returns the newest rules of the registry that this node allows.
 func (h *Hold) MaxRules() uint32 {
-	if h.held() {
-		return 0
+	if active := h.Registry().Rules(); active < registry.SupportedRules() && (h.held() || h.awaitsAcceptance()) {
+		return max(active, registry.MinRules)
 	}
 	return registry.SupportedRules()
 }
@@ -93,23 +102,14 @@ type UpgradeService struct {
 	// RestrictEdges completes the activation of ledger version 6, and reports whether it
 	// is complete.
 	RestrictEdges func(context.Context) (bool, error)
-	// SwitchDraws changes the cluster's draw algorithm, and SwitchCaps its rule for capped jackpot tiers.
-	SwitchDraws, SwitchCaps func(ctx context.Context, to uint32, actor string) error
-	Log                     *slog.Logger
+	Log           *slog.Logger
 }
 
 // Hold blocks or allows the activation of a newer ledger version, and lists the groups
-// that are not yet on the newest version. With a draw algorithm or a cap rule, it switches to that instead.
+// that are not yet on the newest version.
 func (u UpgradeService) Hold(ctx context.Context, req *edgereelv1.HoldRequest) (*edgereelv1.HoldResponse, error) {
-	switch {
-	case req.DrawAlgorithm != nil && req.CapRule != nil:
-		return nil, api.Refuse("invalid", "switch the draw algorithm and the cap rule in separate calls")
-	case req.DrawAlgorithm != nil:
-		return &edgereelv1.HoldResponse{}, u.SwitchDraws(ctx, req.GetDrawAlgorithm(), gateway.ClaimsOf(ctx).Actor())
-	case req.CapRule != nil:
-		return &edgereelv1.HoldResponse{}, u.SwitchCaps(ctx, req.GetCapRule(), gateway.ClaimsOf(ctx).Actor())
-	}
 	before := u.Versions.held()
+	u.Versions.acceptsLowerRTP.Store(req.GetAcceptsLowerRtp() && !req.GetHeld())
 	if err := u.Versions.set(req.GetHeld()); err != nil {
 		return nil, api.Refuse("unavailable", "store the upgrade hold: %s", err)
 	}
@@ -122,7 +122,9 @@ func (u UpgradeService) Hold(ctx context.Context, req *edgereelv1.HoldRequest) (
 			res.Pending = append(res.Pending, r.Shard)
 		}
 	}
-	if u.Roster.RegistryLog != nil && (!u.Roster.Registry.State().Activated() || !req.GetHeld() && !u.edgesRestricted(ctx)) {
+	// A caller that has not accepted lower RTPs would wait for the registry in vain.
+	rises := !u.Versions.Registry().Activated() && !u.Versions.awaitsAcceptance()
+	if u.Roster.RegistryLog != nil && (rises || !req.GetHeld() && !u.edgesRestricted(ctx)) {
 		res.Pending = append(res.Pending, 0)
 	}
 	return res, nil

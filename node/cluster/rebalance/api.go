@@ -44,7 +44,7 @@ func (s *Service) GetPlacement(ctx context.Context, req *edgereelv1.GetPlacement
 
 // PlanRebalance returns the moves that would reach a goal.
 func (s *Service) PlanRebalance(ctx context.Context, req *edgereelv1.PlanRebalanceRequest) (*edgereelv1.PlanRebalanceResponse, error) {
-	if err := cmp.Or(s.checkActivated(ctx), s.refresh(ctx)); err != nil {
+	if err := s.refresh(ctx); err != nil {
 		return nil, err
 	}
 	before := s.now().Clone()
@@ -61,9 +61,6 @@ func (s *Service) PlanRebalance(ctx context.Context, req *edgereelv1.PlanRebalan
 func (s *Service) Rebalance(ctx context.Context, req *edgereelv1.RebalanceRequest) (*edgereelv1.RebalanceResponse, error) {
 	if req.GetPlanId() == "" || req.GetPauseMs() < 0 || req.GetPauseMs() > maxPause.Milliseconds() {
 		return nil, api.Refuse("invalid", "a rebalance needs the plan_id from PlanRebalance, and a pause of at most an hour")
-	}
-	if err := s.checkActivated(ctx); err != nil {
-		return nil, err
 	}
 	return &edgereelv1.RebalanceResponse{}, s.change(ctx, "rebalance started", "plan "+req.GetPlanId(), func(p *placement.Placement) error {
 		if p.Plan.ID == req.GetPlanId() {
@@ -88,16 +85,6 @@ func (s *Service) CancelRebalance(ctx context.Context, _ *edgereelv1.CancelRebal
 		p.Plan.Cancel()
 		return nil
 	})
-}
-
-func (s *Service) checkActivated(ctx context.Context) error {
-	if !s.roster.Registry.State().AtLedger6() {
-		s.roster.Registry.CatchUp(ctx)
-	}
-	if !s.roster.Registry.State().AtLedger6() {
-		return api.Refuse("not_activated", "placing shards needs ledger version 6")
-	}
-	return nil
 }
 
 // plan updates p with the groups' actual voters, and returns the placement that meets a

@@ -19,9 +19,6 @@ var _ members.Placer = (*Service)(nil)
 
 // Record stores the current voters as the placement, unless there is one already.
 func (s *Service) Record(ctx context.Context) error {
-	if err := s.checkActivated(ctx); err != nil {
-		return err
-	}
 	return s.change(ctx, "placement recorded", "", func(p *placement.Placement) (err error) {
 		if !p.Recorded() {
 			_, err = s.survey(ctx, p)

@@ -57,7 +57,7 @@ func TestRetention_SurvivesMovesAndRecovery(t *testing.T) {
 		c.behind.Store(0)
 		<-time.After(2 * clustertime.Interval) // in virtual time, until the voters have agreed
 		patience.NoError(c.T, "the shard's time", func() error {
-			_, err := c.leaderOf(1).ConfirmClocks(c.Context(), "test")
+			_, err := c.leaderOf(1).ConfirmClocks(c.Context(), wallet.Meta{Actor: "operator", Reason: "test"})
 			return err
 		})
 		hold("recent")

@@ -25,7 +25,7 @@ func (n newShard) Submit(ctx context.Context, task consensus.Task) (consensus.An
 	return consensus.Answer{}, err
 }
 
-func TestAdopt_WaitsUntilAQuarantineCanBeCopied(t *testing.T) {
+func TestSupply_CopiesAQuarantine(t *testing.T) {
 	commit := func(shard newShard, op wallet.Op) {
 		if _, err := shard.Submit(t.Context(), consensus.Propose(wallet.ID{}, op)); err != nil {
 			t.Fatal(err)
@@ -37,11 +37,9 @@ func TestAdopt_WaitsUntilAQuarantineCanBeCopied(t *testing.T) {
 	want := shardsettings.Of(source.state)
 	want.Version = 0 // as after an exchange between nodes
 	commit(added, &wallet.Genesis{Cluster: "test", Shard: 2, Epoch: 1})
-	for _, version := range []uint8{6, wallet.Version} {
-		commit(added, &wallet.Activate{Version: version})
-		if err := (Service{Node: "n"}).adopt(t.Context(), added, want); (err == nil) != (version > 6) {
-			t.Errorf("at version %d: %v", version, err)
-		}
+	commit(added, &wallet.Activate{Version: wallet.MinVersion})
+	if err := Supply(t.Context(), added, want, (Service{Node: "n"}).copied()); err != nil {
+		t.Fatal(err)
 	}
 	if game, _ := added.state.BuildsOf("slots"); game.Halted || !game.LiveQuarantined {
 		t.Errorf("the added shard has %+v", game)
@@ -71,7 +69,7 @@ func TestSelection_ThePartsGiveAShardEverySetting(t *testing.T) {
 	inherited := func(parts uint32) shardsettings.Settings {
 		added := newShard{samplesettings.Shard(t)}
 		for part := range max(parts, 1) {
-			if err := (Service{Node: "n"}).adopt(t.Context(), added, exchanged(selection{Part: part, Parts: parts})); err != nil {
+			if err := Supply(t.Context(), added, exchanged(selection{Part: part, Parts: parts}), (Service{Node: "n"}).copied()); err != nil {
 				t.Fatal(err)
 			}
 		}

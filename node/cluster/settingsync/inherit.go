@@ -3,7 +3,6 @@ package settingsync
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 
 	"github.com/edgereel/edgereel/node/shards/shardsettings"
@@ -40,18 +39,7 @@ func (s Service) inherit(ctx context.Context, shard Shard, req request) error {
 	if err != nil {
 		return err
 	}
-	return s.adopt(ctx, shard, shardsettings.Merge(all...))
-}
-
-// adopt fails while a new shard has yet to activate the version that the others' quarantines need.
-// It would get halts in their place, which a corrected release does not end.
-func (s Service) adopt(ctx context.Context, shard Shard, want shardsettings.Settings) error {
-	var active uint8
-	shard.View(func(sh *wallet.Shard) { active = sh.Head().Version })
-	if needed := wallet.VersionOf(&wallet.Quarantine{}); len(want.Quarantined) > 0 && active < needed {
-		return fmt.Errorf("the new shard has not activated ledger version %d yet", needed)
-	}
-	return Supply(ctx, shard, want, s.copied())
+	return Supply(ctx, shard, shardsettings.Merge(all...), s.copied())
 }
 
 // inheritBlocks copies one page of blocks, and returns its last operation if there is one. One
@@ -59,8 +47,6 @@ func (s Service) adopt(ctx context.Context, shard Shard, want shardsettings.Sett
 // directory has it, and an added shard holds no directory of an existing operator.
 func (s Service) inheritBlocks(ctx context.Context, shard Shard, after []byte) ([]wallet.Op, error) {
 	ops, err := s.ask(ctx, request{Shard: s.Shards()[0], BlocksAfter: after})
-	// A leader at v0.3.0 ignores BlocksAfter, and returns the other settings.
-	ops = slices.DeleteFunc(ops, func(op wallet.Op) bool { return op.Kind() != wallet.KindBlock })
 	if err != nil || len(ops) == 0 {
 		return nil, err
 	}

@@ -12,7 +12,7 @@ import (
 const perPart = 25
 
 // selection limits a response to some of a shard's settings, because all of them may exceed a
-// message. The zero value selects all, and v0.7.0 always returns all.
+// message. The zero value selects all.
 type selection struct {
 	// Operator selects one profile, and no game.
 	Operator string `json:"operator,omitempty"`

@@ -148,9 +148,6 @@ func (s *Service) raise(ctx context.Context, op registry.RaiseAlarm, reason stri
 		s.Metrics.LiveAlarm(op.Game)
 		s.Log.Error("the results of a live version do not match its report", "game", op.Game, "version", op.Version, "mode", op.Mode, "kind", op.Kind, "reason", reason)
 	}
-	if !state.KeepsAlarms() {
-		return
-	}
 	ctx, cancel := context.WithTimeout(ctx, raiseTimeout)
 	defer cancel()
 	res, err := s.Registry.Submit(ctx, registry.Op{Person: registry.Watcher, Reason: reason, RaiseAlarm: &op})

@@ -188,23 +188,6 @@ func drawMean(r *rand.Rand, atoms []atom, n uint64) float64 {
 	return sum / float64(n)
 }
 
-// Band returns the expected range of the mean return over n rounds. A correct game
-// falls outside it with probability alpha on each side.
-func (l *Law) Band(n uint64, alpha float64, seed [2]uint64) (low, high float64) {
-	edge := func(inside, outside float64) float64 {
-		for range 30 {
-			mid := (inside + outside) / 2
-			if l.returnTail(n, mid, seed) > alpha {
-				inside = mid
-			} else {
-				outside = mid
-			}
-		}
-		return inside
-	}
-	return edge(l.Worst, 0), edge(l.Best, l.atoms[len(l.atoms)-1].x)
-}
-
 // classTail returns the one-sided p-value for the number of rounds in a win class
 // (histogram bucket). The result is min(P(X >= count), P(X <= count)), where X is the
 // number of such rounds among n rounds of a correct game.

@@ -13,15 +13,11 @@ type Roster interface {
 	VotersOf(shard uint32, configured []string) []string
 	RegistryVoters() []string
 	AlivePeers() []string
-	// IsStopped reports whether this node's replica of a shard has diverged.
-	IsStopped(shard uint32) bool
 }
 
-// Peers asks other nodes which files they have, and which modules and versions they support.
+// Peers asks other nodes which files they have, and which they can store.
 type Peers interface {
 	Has(ctx context.Context, node string, lack leader.Lack) (bool, error)
 	HasBlobs(ctx context.Context, node string, digests [][]byte) (bool, error)
-	LedgerVersion(ctx context.Context, node string) (uint8, error)
-	RegistryRules(ctx context.Context, node string) (uint32, error)
-	TableLimits(ctx context.Context, node string) (format int, sizeBytes int64, err error)
+	TableLimit(ctx context.Context, node string) (sizeBytes int64, err error)
 }

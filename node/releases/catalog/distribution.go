@@ -11,7 +11,6 @@ import (
 	"github.com/edgereel/edgereel/internal/wait"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/leader"
-	"github.com/edgereel/edgereel/node/mesh/meshcall"
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/node/releases"
 	"github.com/edgereel/edgereel/node/shards/placement"
@@ -38,8 +37,6 @@ type Distribution struct {
 	Now      func() time.Time
 	// Placement returns the current placement.
 	Placement func() *placement.Placement
-	// TablesActivated reports whether the cluster can no longer return to v0.3.0.
-	TablesActivated func() bool
 }
 
 // awaitFiles waits until a majority of the registry's voters can run a release, or serve a
@@ -102,13 +99,12 @@ func (d Distribution) wantedCopies(r *registry.Release) []*copies {
 	return wanted
 }
 
-// hasModule assumes that a voter has the module if it is too old to answer the query.
 func (d Distribution) hasModule(ctx context.Context, voter string, r *registry.Release) bool {
 	if voter == d.Config.Node {
 		return d.Releases.Game(r.Module) != nil
 	}
 	has, err := d.Peers.Has(ctx, voter, leader.Lack{Module: wallet.Hash(r.Module), MeterVersion: r.MeterVersion, FuelPerStep: r.FuelPerStep})
-	return err == nil && has || meshcall.OlderBuild(err)
+	return err == nil && has
 }
 
 func (d Distribution) hasModuleAndFiles(ctx context.Context, voter string, r *registry.Release) bool {

@@ -343,9 +343,6 @@ func (s *StudioService) MoveRelease(ctx context.Context, req *edgereelv1.MoveRel
 	if err := move.Accept.UnmarshalText([]byte(req.GetAcceptReport())); err != nil {
 		return nil, api.Refuse("invalid", "accept_report: %s", err)
 	}
-	if (to == registry.Rejected || !move.Accept.IsZero()) && !s.Registry.State().AtLedger6() {
-		return nil, api.Refuse("not_activated", "reviews of releases need ledger version 6")
-	}
 	if err := s.checkJackpots(ctx, move); err != nil {
 		return nil, err
 	}
@@ -353,11 +350,8 @@ func (s *StudioService) MoveRelease(ctx context.Context, req *edgereelv1.MoveRel
 }
 
 func (s *StudioService) clearAlarm(ctx context.Context, req *edgereelv1.MoveReleaseRequest) (*edgereelv1.MoveReleaseResponse, error) {
-	switch {
-	case req.GetTo() != "" || req.GetShareX10000() != 0 || req.GetAcceptReport() != "":
+	if req.GetTo() != "" || req.GetShareX10000() != 0 || req.GetAcceptReport() != "" {
 		return nil, api.Refuse("invalid", "clear_alarm cannot be combined with a move")
-	case !s.latest(ctx).KeepsAlarms():
-		return nil, api.Refuse("not_activated", "the cluster records no RTP alarms until its upgrade is activated")
 	}
 	return s.change(ctx, req, registry.Op{ClearAlarm: &registry.ClearAlarm{Game: req.GetGame(), Version: req.GetVersion(), Mode: req.GetClearAlarm()}})
 }

@@ -10,46 +10,29 @@ import (
 	"github.com/edgereel/edgereel/node/shards/placement"
 )
 
-// upgradedVoters are voters of this build, of which one may be down and one may hold the upgrade.
-type upgradedVoters struct {
+// limitedVoters store tables of 1,000 bytes, and one of them may be down.
+type limitedVoters struct {
 	Roster
 	Peers
-	down, holding string
+	down string
 }
 
-func (upgradedVoters) RegistryVoters() []string  { return []string{"a", "b", "c"} }
-func (upgradedVoters) Shards() []placement.Shard { return nil }
+func (limitedVoters) RegistryVoters() []string  { return []string{"a", "b", "c"} }
+func (limitedVoters) Shards() []placement.Shard { return nil }
 
-func (v upgradedVoters) TableLimits(_ context.Context, node string) (int, int64, error) {
+func (v limitedVoters) TableLimit(_ context.Context, node string) (int64, error) {
 	if node == v.down {
-		return 0, 0, errors.New("no response")
+		return 0, errors.New("no response")
 	}
-	return 2, 1 << 30, nil
+	return 1000, nil
 }
 
-func (v upgradedVoters) RegistryRules(ctx context.Context, node string) (uint32, error) {
-	if _, _, err := v.TableLimits(ctx, node); err != nil || node == v.holding {
-		return 0, err
-	}
-	return 4, nil
-}
-
-func TestAwaitTables_KeepsARollbackPossible(t *testing.T) {
-	for name, c := range map[string]struct {
-		voters    upgradedVoters
-		activated bool
-		want      string
-	}{
-		"this node holds the upgrade":      {upgradedVoters{holding: "a"}, false, "older_nodes"},
-		"another node holds the upgrade":   {upgradedVoters{holding: "b"}, false, "older_nodes"},
-		"a voter that is down may be old":  {upgradedVoters{down: "c"}, false, "older_nodes"},
-		"about to activate":                {upgradedVoters{}, false, ""},
-		"activated, with a later upgrade":  {upgradedVoters{holding: "b"}, true, ""},
-		"activated, while a voter is down": {upgradedVoters{down: "c"}, true, ""},
-	} {
-		d := Distribution{Config: &config.Config{Node: "a"}, Roster: c.voters, Peers: c.voters, TablesActivated: func() bool { return c.activated }}
-		if err := d.AwaitTables(t.Context(), 2, 1000); api.DetailOf(err).GetCode() != c.want {
-			t.Errorf("%s: got %v, want %q", name, err, c.want)
+func TestAwaitTables_AsksTheVotersThatAreUp(t *testing.T) {
+	voters := limitedVoters{down: "c"}
+	d := Distribution{Config: &config.Config{Node: "a"}, Roster: voters, Peers: voters}
+	for sizeBytes, want := range map[int64]string{1000: "", 1001: "blob_too_large"} {
+		if err := d.AwaitTables(t.Context(), sizeBytes); api.DetailOf(err).GetCode() != want {
+			t.Errorf("%d bytes: got %v, want %q", sizeBytes, err, want)
 		}
 	}
 }

@@ -34,8 +34,6 @@ func visibleStudios(ctx context.Context, state *registry.State) func(studio stri
 		return func(studio string) bool { return studio == caller.Studio }
 	case caller.Tenant == "", gateway.ClaimsOf(ctx).AuditsCluster():
 		return func(string) bool { return true }
-	case !state.AtLedger6(): // pushes are not attributed yet, so the token keeps its access
-		return func(string) bool { return true }
 	}
 	return studiosPushedFor(state, caller)
 }

@@ -49,9 +49,6 @@ func startingBalance(brand *wallet.Operator, game, currency string) int64 {
 }
 
 func newLedger(cfg *Config, source *wallet.Shard, id wallet.ID, by *edgereelv1.Principal) (*ledger, error) {
-	if err := leader.CheckLaunchVersion(source); err != nil {
-		return nil, err
-	}
 	brand, _ := source.OperatorProfile(by.GetOperator())
 	balanceMinor := startingBalance(&brand, by.GetGame(), by.GetDemoCurrency())
 	state, err := source.NewDemo(&wallet.OpenWallet{Operator: by.GetOperator(), Currency: by.GetDemoCurrency(), Wallet: id}, by.GetGame(), balanceMinor)

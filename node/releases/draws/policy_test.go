@@ -11,8 +11,6 @@ import (
 
 // replaying is the registry of a node that is reading its log.
 type replaying struct {
-	Registry
-
 	state *registry.State
 }
 
@@ -21,7 +19,7 @@ func (r *replaying) State() *registry.State { return r.state }
 func TestPolicy_DoesNotGuessAfterAStart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := &replaying{state: registry.NewState()}
-		starting, running := New(r), New(r)
+		starting, running := New(r.State), New(r.State)
 		running.Run(t.Context(), func(context.Context) bool { return true })
 		for _, step := range []struct {
 			op                registry.Op
@@ -30,7 +28,7 @@ func TestPolicy_DoesNotGuessAfterAStart(t *testing.T) {
 			{registry.Op{ID: "founding", Version: 1, Found: &registry.Found{}}, 0, 2},
 			{registry.Op{ID: "v0.4.0", Version: 4, Found: &registry.Found{}}, 0, 1},
 			{registry.Op{ID: "activation", Version: 6, Found: &registry.Found{}}, 0, 1},
-			{registry.Op{ID: "switch", Version: 6, SwitchDraws: &registry.SwitchDraws{}}, 2, 2},
+			{registry.Op{ID: "switch", Version: 9, Found: &registry.Found{}}, 2, 2},
 		} {
 			step.op.Person = "ann"
 			r.state, _ = r.state.Apply(&step.op)

@@ -28,13 +28,9 @@ type Background struct {
 	Progress func(*registry.Release) *edgereelv1.CheckProgress
 }
 
-// backgroundCheck returns the check to record with the draft, or nil if this call has to run
-// the check itself.
+// backgroundCheck returns the check to record with the draft.
 func (p *pushed) backgroundCheck(seed uint64) *registry.Check {
 	cfg := &p.s.cfg
-	if cfg.Background == nil || !cfg.Registry.State().AtLedger6() {
-		return nil
-	}
 	return &registry.Check{
 		Node: cfg.Background.Node, Seed: seed, Rounds: cfg.roundsFor(p.req.GetRounds()), MarginRTP: cfg.MarginRTP, FloorRTP: cfg.FloorRTP,
 		BudgetSeconds: int64(cfg.Background.Budget / time.Second),
@@ -51,7 +47,7 @@ func (p *pushed) sameFiles(r *registry.Release) bool {
 func (p *pushed) repeats(r *registry.Release) bool {
 	asked := p.backgroundCheck(0)
 	switch {
-	case asked == nil || r.Check == nil || !p.sameFiles(r):
+	case r.Check == nil || !p.sameFiles(r):
 		return false
 	case r.Phase == registry.Rejected:
 		return r.Wrong
@@ -94,7 +90,7 @@ func (p *pushed) follow(ctx context.Context, r *registry.Release) error {
 // reread returns the current state of this push's release.
 func (p *pushed) reread(r *registry.Release) (*registry.Release, error) {
 	now := p.s.cfg.Registry.State().Release(r.Game, r.Version)
-	if now == nil || !p.sameFiles(now) || now.Phase == registry.Draft && (now.Check == nil || r.Check == nil) {
+	if now == nil || !p.sameFiles(now) || now.Phase == registry.Draft && now.Check == nil {
 		return nil, api.RefuseWithHint(string(registry.CodeStale), "Check the release's status.", "a later push of %s %s replaced this one", r.Game, r.Version)
 	}
 	return now, nil

@@ -16,19 +16,29 @@ import (
 func TestPush_BackgroundCheck(t *testing.T) {
 	// The first caller disconnects once the background check has begun.
 	first := &stream{}
-	background := &push.Background{Node: "a", Budget: time.Hour, Progress: func(*registry.Release) *edgereelv1.CheckProgress {
-		first.fail = errors.New("gone")
-		return nil
-	}}
-	s := newStand(t, func(cfg *push.Config) { cfg.Background = background })
-	s.submit(registry.Op{Version: 3, Person: "root", Found: &registry.Found{}})
+	progress := func(*registry.Release) { first.fail = errors.New("gone") }
+	var cfg push.Config
+	s := newStand(t, func(c *push.Config) {
+		c.Background = push.Background{Node: "a", Budget: time.Hour, Progress: func(draft *registry.Release) *edgereelv1.CheckProgress {
+			progress(draft)
+			return nil
+		}}
+		cfg = *c
+	})
+	doubleBudget := func() {
+		cfg.Background.Budget *= 2
+		var err error
+		if s.push, err = push.New(cfg); err != nil {
+			t.Fatal(err)
+		}
+	}
 	envelope := s.sign(s.statement(), studioKey)
 	s.refused(s.push.Push(t.Context(), s.request(envelope), first), edgereelv1.Effect_EFFECT_UNKNOWN, "registry_undecided")
 
 	// pushAgain ends any running check with the verdict, and counts the history's steps.
 	pushAgain := func(verdict gate.Verdict, wantState string, wantSteps int) *edgereelv1.Release {
 		t.Helper()
-		background.Progress = func(draft *registry.Release) *edgereelv1.CheckProgress {
+		progress = func(draft *registry.Release) {
 			op, err := review.Verdict(s.blobs, draft, &gate.Report{
 				Schema: gate.ReportVersion, Kind: gate.ReportKind, Verdict: verdict, Asked: gate.Asked{MarginRTP: "0.3"},
 				Checks: []gate.Result{{Verdict: gate.Warn}, {Verdict: gate.Skip}, {Name: "rtp", Verdict: verdict}},
@@ -37,7 +47,6 @@ func TestPush_BackgroundCheck(t *testing.T) {
 				t.Fatal(err)
 			}
 			s.submit(op)
-			return nil
 		}
 		out := &stream{}
 		err := s.push.Push(t.Context(), s.request(envelope), out)
@@ -52,10 +61,10 @@ func TestPush_BackgroundCheck(t *testing.T) {
 		t.Errorf("the history says %q, and the review is %v", reason, r.GetReview())
 	}
 	pushAgain(gate.Pass, "needs_review", 2)
-	background.Budget *= 2
+	doubleBudget()
 	if earlier := pushAgain(gate.Fail, "rejected", 4).GetReview().GetEarlier(); len(earlier) != 1 || !strings.Contains(earlier[0], "needs_review") {
 		t.Errorf("the earlier verdicts are %q", earlier)
 	}
-	background.Budget *= 2
+	doubleBudget()
 	pushAgain(gate.Pass, "rejected", 4)
 }

@@ -3,15 +3,12 @@ package push_test
 import (
 	"crypto/sha256"
 	"errors"
-	"fmt"
 	"slices"
 	"testing"
 	"testing/fstest"
 
 	"github.com/edgereel/edgereel/api/dsse"
 	"github.com/edgereel/edgereel/node/registry"
-	"github.com/edgereel/edgereel/node/releases/push"
-	"github.com/edgereel/edgereel/testkit/tier"
 	"github.com/edgereel/edgereel/web/frontend"
 )
 
@@ -40,8 +37,6 @@ func TestPush_FrontEnd(t *testing.T) {
 		return s.push.Push(t.Context(), req, &stream{})
 	}
 	good, other, broken := pack("index.html", "a"), pack("index.html", "b"), pack("game.html", "a")
-	s.refused(push(good, good), later, "not_activated")
-	s.submit(registry.Op{Version: 3, Person: "root", AddKey: &registry.AddKey{Studio: "third", PublicKey: public(noKey)}})
 	s.refused(push(nil, good), no, "signature_invalid")
 	s.refused(push(good, nil), no, "signature_invalid")
 	s.refused(push(good, other), no, "signature_invalid")
@@ -54,13 +49,11 @@ func TestPush_FrontEnd(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	s.refused(push(other, other), no, "version_exists")
 	s.refused(push(other, good), no, "signature_invalid")
 	if digest := sha256.Sum256(good); !s.blobs.Has(digest) || !slices.Contains(s.ledger.State().Hold().Blobs, digest) {
 		t.Error("the front end is not among the files that voters keep and back up")
 	}
 
-	s.submit(registry.Op{Version: 6, Person: "root", Found: &registry.Found{}})
 	s.refused(push(good, other), no, "signature_invalid")
 	s.refused(push(broken, broken), no, "invalid")
 	if err := errors.Join(push(other, other), push(nil, nil)); err != nil {
@@ -68,39 +61,5 @@ func TestPush_FrontEnd(t *testing.T) {
 	}
 	if r := s.ledger.State().Release("comet-spins", "1.0.0").Revisions; r[0].Phase != registry.Checked || r[1].Phase != registry.NeedsReview {
 		t.Errorf("a revision with another front end is %s, and one without any is %s", r[0].Phase, r[1].Phase)
-	}
-}
-
-// A voter of v0.7.0 would store a large front end, but could not serve it.
-func TestPush_LargeFrontEndNeedsTheUpgrade(t *testing.T) {
-	tier.CI(t)
-	version := uint8(10)
-	s := newStand(t, func(cfg *push.Config) { cfg.LedgerVersion = func() uint8 { return version } })
-	s.submit(registry.Op{Version: 6, Person: "root", Found: &registry.Found{}})
-	pushWithVideos := func(count int) error {
-		files := fstest.MapFS{"index.html": {}}
-		for i := range count {
-			files[fmt.Sprint(i, ".mp4")] = &fstest.MapFile{Data: make([]byte, 33<<20)}
-		}
-		archive, err := frontend.Pack(files)
-		if err != nil {
-			t.Fatal(err)
-		}
-		subject := dsse.Subject{Module: sha256.Sum256(s.wasm), ParSheet: sha256.Sum256(s.par), FrontEnd: sha256.Sum256(archive)}
-		envelope, err := dsse.Sign(s.statement(), subject, studioKey)
-		if err != nil {
-			t.Fatal(err)
-		}
-		req := s.request(envelope)
-		req.FrontEnd = s.upload(archive)
-		return s.push.Push(t.Context(), req, &stream{})
-	}
-	if err := pushWithVideos(0); err != nil {
-		t.Fatal(err)
-	}
-	s.refused(pushWithVideos(2), later, "not_activated")
-	version = 11
-	if err := pushWithVideos(2); err != nil {
-		t.Fatal(err)
 	}
 }

@@ -35,8 +35,6 @@ type Admission struct {
 	// limited. Both are 0 for a game defined by an outcome table, which has no code.
 	MeterVersion uint16 `json:"meter_version"`
 	FuelPerStep  int64  `json:"fuel_per_step"`
-	// TableFormat is the version of a table's file format, or 0 for a module.
-	TableFormat int `json:"table_format,omitempty"`
 }
 
 // Job describes the module to check and the parameters of the check.

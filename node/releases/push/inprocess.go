@@ -73,7 +73,7 @@ func admitTable(file *table.File) (*Admission, error) {
 		return nil, &Refusal{Stage: string(gate.StageDecode), Reason: "the table cannot be loaded: " + err.Error()}
 	}
 	g.Close()
-	return &Admission{Kind: KindTable, Manifest: g.Manifest(), TableFormat: g.Format()}, nil
+	return &Admission{Kind: KindTable, Manifest: g.Manifest()}, nil
 }
 
 // Prove runs the whole check.

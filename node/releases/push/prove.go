@@ -12,7 +12,6 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/gamelogic/gate"
 	"github.com/edgereel/edgereel/node/registry"
-	"github.com/edgereel/edgereel/node/releases/review"
 )
 
 func (p *pushed) seed() (uint64, error) {
@@ -72,9 +71,6 @@ func gateError(ctx context.Context, err error) error {
 
 // draft records the release as a draft and returns it with the registry's sequence number.
 func (p *pushed) draft(ctx context.Context, check *registry.Check) (*registry.Release, uint64, error) {
-	if p.admission.Manifest.UnitStake != 0 && !p.s.cfg.Registry.State().AtLedger6() {
-		return nil, 0, api.Refuse("not_activated", "a game cannot have a unit_stake until the upgrade is activated")
-	}
 	id, err := p.s.cfg.Registry.NewID()
 	if err != nil {
 		return nil, 0, fault("no_randomness", err)
@@ -129,25 +125,4 @@ func (p *pushed) withProgress(ctx context.Context, stage string, work func(conte
 			return
 		}
 	}
-}
-
-// prove runs the full check and streams its progress.
-func (p *pushed) prove(ctx context.Context, draft *registry.Release, job Job) (*gate.Report, error) {
-	var report *gate.Report
-	var err error
-	p.withProgress(ctx, "check", func(ctx context.Context, tell func(string, uint64, uint64)) {
-		if report, err = p.s.cfg.Gate.Prove(ctx, job, tell); err != nil && ctx.Err() != nil {
-			err = gateError(ctx, err)
-		}
-	})
-	refusal := (*Refusal)(nil)
-	switch {
-	case err == nil:
-		return report, nil
-	case errors.As(err, &refusal):
-		report = review.Stopped(draft, gate.Asked{Rounds: job.Rounds, Seed: job.Seed, FloorRTP: job.FloorRTP}, gate.Stage(refusal.Stage), refusal.Reason)
-		report.Manifest = p.admission.Manifest
-		return report, nil
-	}
-	return nil, gateError(ctx, err)
 }

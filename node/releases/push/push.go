@@ -52,14 +52,9 @@ type pushed struct {
 	detached                bool // the caller left a check that continues
 }
 
-// Push checks the uploaded blobs and records the release. It streams progress,
-// followed by the recorded release. If the push fails, its blobs are deleted unless
-// the error indicates that a retry may succeed.
-func (s *Service) Push(ctx context.Context, req *edgereelv1.PushRequest, send Sender) error {
-	return s.PushAs(ctx, Caller{}, req, send)
-}
-
-// PushAs is like Push, within the caller's limits.
+// PushAs checks the uploaded blobs and records the release, within the caller's limits. It streams
+// progress, followed by the recorded release. If the push fails, its blobs are deleted unless the
+// error indicates that a retry may succeed.
 func (s *Service) PushAs(ctx context.Context, caller Caller, req *edgereelv1.PushRequest, send Sender) error {
 	p := &pushed{s: s, req: req, send: send, caller: caller}
 	if err := p.parse(); err != nil {
@@ -119,8 +114,8 @@ func (p *pushed) run(ctx context.Context) error {
 	return p.follow(ctx, r)
 }
 
-// begin admits a module and returns its recorded release or revision. Unless the voters check a
-// new module in the background, begin also runs the check.
+// begin admits a module and returns its recorded release or revision. The voters then check a
+// new module in the background.
 func (p *pushed) begin(ctx context.Context) (*registry.Release, error) {
 	st := p.verified.Statement.Predicate
 	existing := p.s.cfg.Registry.State().Release(st.Game, st.Version)
@@ -147,13 +142,8 @@ func (p *pushed) begin(ctx context.Context) (*registry.Release, error) {
 	if p.revises(existing) {
 		return p.revise(ctx, existing)
 	}
-	if await := p.s.cfg.AwaitMeter; await != nil {
-		if err := await(ctx, p.admission.MeterVersion); err != nil {
-			return nil, err
-		}
-	}
-	if await := p.s.cfg.AwaitTables; await != nil && (p.admission.TableFormat > 1 || p.size > MaxTableBytes) {
-		if err := await(ctx, p.admission.TableFormat, p.size); err != nil {
+	if await := p.s.cfg.AwaitTables; await != nil && p.admission.Kind == KindTable {
+		if err := await(ctx, p.size); err != nil {
 			return nil, err
 		}
 	}
@@ -164,9 +154,6 @@ func (p *pushed) begin(ctx context.Context) (*registry.Release, error) {
 		if known := p.awaitKnown(ctx); known != nil {
 			return known, nil
 		}
-	}
-	if err == nil && draft.Check == nil {
-		seq, err = p.check(ctx, draft, job)
 	}
 	if err != nil {
 		return nil, err

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/edgereel/edgereel/api"
 	"github.com/edgereel/edgereel/api/dsse"
@@ -20,6 +21,7 @@ import (
 	"github.com/edgereel/edgereel/gamelogic/gate"
 	"github.com/edgereel/edgereel/games"
 	"github.com/edgereel/edgereel/node/registry"
+	"github.com/edgereel/edgereel/node/releases/checks"
 	"github.com/edgereel/edgereel/node/releases/push"
 	"github.com/edgereel/edgereel/storage/blobs"
 	"github.com/edgereel/edgereel/testkit/tier"
@@ -44,6 +46,8 @@ type ledger struct {
 	behind *registry.State
 	// fail ends the next Submit of an operation it says yes to.
 	fail func(*registry.Op) error
+	// changed is closed by the next operation.
+	changed chan struct{}
 }
 
 func (l *ledger) State() *registry.State {
@@ -54,6 +58,14 @@ func (l *ledger) State() *registry.State {
 	}
 	return l.state
 }
+
+func (l *ledger) Changed() (*registry.State, <-chan struct{}) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.state, l.changed
+}
+
+func (*ledger) Leads() bool { return true }
 
 // hear ends being behind.
 func (l *ledger) hear() {
@@ -80,8 +92,10 @@ func (l *ledger) Submit(_ context.Context, op registry.Op) (registry.Result, err
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	op.Version = registry.MinRules
 	next, res := l.state.Apply(&op)
-	l.state = next
+	close(l.changed)
+	l.state, l.changed = next, make(chan struct{})
 	if res.Refusal != nil {
 		return res, res.Refusal
 	}
@@ -118,7 +132,7 @@ type stand struct {
 
 func newStand(t *testing.T, change func(*push.Config)) *stand {
 	t.Helper()
-	s := &stand{t: t, ledger: &ledger{state: registry.NewState()}}
+	s := &stand{t: t, ledger: &ledger{state: registry.NewState(), changed: make(chan struct{})}}
 	var err error
 	if s.blobs, err = blobs.Open(blobs.Config{Dir: t.TempDir()}); err != nil {
 		t.Fatal(err)
@@ -145,8 +159,22 @@ func newStand(t *testing.T, change func(*push.Config)) *stand {
 	if change != nil {
 		change(&cfg)
 	}
+	runner := &checks.Runner{
+		Node: "a", IsVoter: func() bool { return true }, Registry: s.ledger, Gate: cfg.Gate, Blobs: s.blobs, Dir: t.TempDir(), Log: cfg.Logger,
+		Fetch: func(context.Context, blobs.Digest) error { return nil },
+	}
+	checksItself := cfg.Background.Progress != nil
+	if !checksItself {
+		cfg.Background = push.Background{Node: runner.Node, Budget: time.Hour, Progress: runner.Progress}
+	}
 	if s.push, err = push.New(cfg); err != nil {
 		t.Fatal(err)
+	}
+	if !checksItself {
+		runner.Expire = s.push.Expire
+		var running sync.WaitGroup
+		running.Go(func() { runner.Run(t.Context()) })
+		t.Cleanup(running.Wait)
 	}
 	return s
 }
@@ -517,20 +545,22 @@ func TestPush_TooCostly(t *testing.T) {
 	}
 }
 
-// TestPush_MachineFault leaves a draft that the next push replaces, and says
-// nothing of its cause to the caller.
+// unable is a gate whose machine cannot admit a module.
+type unable struct{ quick }
+
+func (*unable) Admit(context.Context, push.Job) (*push.Admission, error) {
+	return nil, errors.New("fork: no more processes in /data")
+}
+
+// TestPush_MachineFault may be retried, and says nothing of its cause to the caller.
 func TestPush_MachineFault(t *testing.T) {
-	f := &faulty{err: errors.New("fork: no more processes in /data")}
-	g := &struct{ push.Gate }{f}
+	g := &struct{ push.Gate }{&unable{}}
 	s := newStand(t, func(cfg *push.Config) { cfg.Gate = g })
 	req := s.request(s.sign(s.statement(), studioKey))
 	err := s.push.Push(t.Context(), req, &stream{})
 	s.refused(err, later, "check_failed")
 	if strings.Contains(err.Error(), "/data") {
 		t.Errorf("the caller is told %v", err)
-	}
-	if r := s.ledger.State().Release("comet-spins", "1.0.0"); r == nil || r.Phase != registry.Draft {
-		t.Errorf("%+v", r)
 	}
 	g.Gate = &quick{}
 	out := &stream{}
@@ -542,21 +572,15 @@ func TestPush_MachineFault(t *testing.T) {
 // TestPush_Registry passes on what the registry said, with its effect.
 func TestPush_Registry(t *testing.T) {
 	for _, c := range []struct {
-		at     func(*registry.Op) bool
 		err    error
 		effect edgereelv1.Effect
 		code   string
 	}{
-		{func(op *registry.Op) bool { return op.Draft != nil }, &registry.Error{Effect: wallet.NotAppliedRetryable, Err: errors.New("no leader")}, later, "registry_unavailable"},
-		{func(op *registry.Op) bool { return op.Verdict != nil }, &registry.Error{Effect: wallet.Unknown, Err: errors.New("lost")}, edgereelv1.Effect_EFFECT_UNKNOWN, "registry_undecided"},
+		{&registry.Error{Effect: wallet.NotAppliedRetryable, Err: errors.New("no leader")}, later, "registry_unavailable"},
+		{&registry.Error{Effect: wallet.Unknown, Err: errors.New("lost")}, edgereelv1.Effect_EFFECT_UNKNOWN, "registry_undecided"},
 	} {
 		s := newStand(t, nil)
-		s.ledger.fail = func(op *registry.Op) error {
-			if c.at(op) {
-				return c.err
-			}
-			return nil
-		}
+		s.ledger.fail = func(*registry.Op) error { return c.err }
 		req := s.request(s.sign(s.statement(), studioKey))
 		s.refused(s.push.Push(t.Context(), req, &stream{}), c.effect, c.code)
 		s.ledger.fail = nil

@@ -10,30 +10,6 @@ import (
 	"github.com/edgereel/edgereel/storage/blobs"
 )
 
-// check runs a draft's check within this call and records the verdict. It returns the
-// registry's sequence number.
-func (p *pushed) check(ctx context.Context, draft *registry.Release, job Job) (uint64, error) {
-	report, err := p.prove(ctx, draft, job)
-	if err != nil {
-		return 0, err
-	}
-	op, err := review.Verdict(p.s.cfg.Blobs, draft, report)
-	if err != nil {
-		return 0, fault("report_failed", err)
-	}
-	for _, d := range p.documents() {
-		if _, err := p.s.cfg.Blobs.Stat(d); err != nil {
-			return 0, blobError("checked document", err)
-		}
-	}
-	op.ID, op.Actor = draft.Attempt+"-verdict", p.caller.Holder
-	res, err := p.s.cfg.Registry.Submit(ctx, op)
-	if err != nil {
-		return 0, registryError(err)
-	}
-	return res.Seq, nil
-}
-
 // finish sends the final response of a push, which contains the recorded release.
 func (p *pushed) finish(ctx context.Context, r *registry.Release) error {
 	state := p.s.cfg.Registry.State()

@@ -24,9 +24,7 @@ func (p *pushed) revise(ctx context.Context, release *registry.Release) (*regist
 	var open []string
 	var err error
 	p.withProgress(ctx, "revision", func(ctx context.Context, _ func(string, uint64, uint64)) {
-		if open, err = p.compareWith(ctx, release); err == nil {
-			err = p.awaitRevisions(ctx, release)
-		}
+		open, err = p.compareWith(ctx, release)
 	})
 	if err != nil {
 		return nil, err
@@ -34,9 +32,7 @@ func (p *pushed) revise(ctx context.Context, release *registry.Release) (*regist
 	revise := &registry.Revise{
 		Game: release.Game, Version: release.Version, Module: release.Module, KeyID: p.verified.KeyID,
 		Envelope: registry.Digest(p.envelope), ParSheet: registry.Digest(p.sheet), FrontEnd: registry.Digest(p.frontEnd), Open: open,
-	}
-	if p.s.cfg.Registry.State().RecordsComparisons() {
-		revise.Against = release.InForce().Version
+		Against: release.InForce().Version,
 	}
 	_, err = p.s.cfg.Registry.Submit(ctx, registry.Op{Actor: p.caller.Holder, Person: p.req.GetPerson(), Revise: revise})
 	// If the revision exists, another node has just recorded the same push.
@@ -47,18 +43,6 @@ func (p *pushed) revise(ctx context.Context, release *registry.Release) (*regist
 		return revision, nil
 	}
 	return nil, registryError(errors.New("the recorded revision has not replicated to this node yet"))
-}
-
-// awaitRevisions returns an error unless the cluster can record a revision.
-func (p *pushed) awaitRevisions(ctx context.Context, release *registry.Release) error {
-	switch cfg := &p.s.cfg; {
-	case cfg.Registry.State().KeepsRevisions():
-		return nil
-	case cfg.AwaitRevisions == nil:
-		return versionExists(release)
-	default:
-		return cfg.AwaitRevisions(ctx)
-	}
 }
 
 // compareWith refuses a PAR sheet that the release's report does not cover. Otherwise it returns

@@ -10,7 +10,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/node/releases/push"
@@ -20,9 +19,7 @@ import (
 func TestPush_RevisesRulesWithoutACheck(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := &counting{Gate: &quick{}}
-		s := newStand(t, func(cfg *push.Config) {
-			cfg.Gate, cfg.AwaitRevisions = g, func(context.Context) error { return api.Refuse("older_nodes", "a voter runs v0.5.0") }
-		})
+		s := newStand(t, func(cfg *push.Config) { cfg.Gate = g })
 		rules, err := os.ReadFile("../../../games/comet-spins/rules.json")
 		if err != nil {
 			t.Fatal(err)
@@ -45,8 +42,6 @@ func TestPush_RevisesRulesWithoutACheck(t *testing.T) {
 			return r
 		}
 		release := expect(pushWith("", ""), "1.0.0", "checked")
-		s.refused(pushWith("How to win", "Winning"), later, "older_nodes")
-		s.submit(registry.Op{Version: 6, Person: "root", Found: &registry.Found{}})
 		for range 2 {
 			if r := expect(pushWith("How to win", "Winning"), "1.0.0+r1", "checked"); r.GetModule() != release.GetModule() || r.GetReport() != release.GetReport() {
 				t.Errorf("the revision is %v, and its release %v", r, release)

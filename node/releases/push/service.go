@@ -44,21 +44,11 @@ type Config struct {
 	MaxWrites int
 	// Quota limits the uploads of each [Caller] with a Tenant.
 	Quota Quota
-	// AwaitMeter returns an error if the cluster cannot yet accept modules that use
-	// the given meter version. If it is nil, all versions are accepted.
-	AwaitMeter func(ctx context.Context, version uint16) error
-	// AwaitTables, if set, returns an error unless every voter accepts a table of the given
-	// format and size. It is not called for a table that every release accepts.
-	AwaitTables func(ctx context.Context, format int, sizeBytes int64) error
-	// AwaitRevisions returns an error unless every voter allows the registry's first revision. If it
-	// is nil, revisions need a registry that already has their rules.
-	AwaitRevisions func(context.Context) error
-	// LedgerVersion, if set, returns the lowest active ledger version. It shows whether a voter
-	// may still run, or be rolled back to, a release that cannot serve a large front end.
-	LedgerVersion func() uint8
-	// Background, if set, leaves checks to the voters from ledger version 6 on. They play as
-	// many rounds as a game needs, so MaxRounds then limits only what a push may ask for.
-	Background *Background
+	// AwaitTables, if set, returns an error unless every voter can store a table of the given size.
+	AwaitTables func(ctx context.Context, sizeBytes int64) error
+	// Background describes the checks, which play as many rounds as a game needs. MaxRounds limits
+	// only what a push may ask for.
+	Background Background
 	// Fetch, if set, downloads a report that another node wrote.
 	Fetch func(context.Context, blobs.Digest) error
 	// Rand generates the seeds of checks, which a module must not be able to predict.

@@ -1,7 +1,6 @@
 package push
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"time"
@@ -11,13 +10,8 @@ import (
 	"github.com/edgereel/edgereel/storage/blobs"
 )
 
-// UploadChunk stores one chunk of a blob. If the offset is wrong, the response
-// contains the expected offset, so that an interrupted upload can resume.
-func (s *Service) UploadChunk(_ context.Context, req *edgereelv1.UploadChunkRequest) (*edgereelv1.UploadChunkResponse, error) {
-	return s.UploadChunkAs(Caller{}, req)
-}
-
-// UploadChunkAs is like UploadChunk, within the caller's quota.
+// UploadChunkAs stores one chunk of a blob, within the caller's quota. If the offset is wrong, the
+// response contains the expected offset, so that an interrupted upload can resume.
 func (s *Service) UploadChunkAs(caller Caller, req *edgereelv1.UploadChunkRequest) (*edgereelv1.UploadChunkResponse, error) {
 	digest, err := blobs.ParseDigest(req.GetDigest())
 	if err != nil {

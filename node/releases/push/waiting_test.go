@@ -9,7 +9,6 @@ import (
 	"connectrpc.com/connect/v2"
 
 	"github.com/edgereel/edgereel/api"
-	"github.com/edgereel/edgereel/gamelogic/gate"
 	"github.com/edgereel/edgereel/node/releases/push"
 )
 
@@ -19,15 +18,14 @@ type waiting struct {
 	begun chan struct{}
 }
 
-func (w *waiting) Prove(ctx context.Context, _ push.Job, tell func(string, uint64, uint64)) (*gate.Report, error) {
-	tell("simulate", 1, 2)
+func (w *waiting) Admit(ctx context.Context, _ push.Job) (*push.Admission, error) {
 	close(w.begun)
 	<-ctx.Done()
 	return nil, ctx.Err()
 }
 
-// TestPush_OneAtATime: a second push is asked to come back while a check runs,
-// and the check ends when nobody listens to it any more.
+// TestPush_OneAtATime: a second push is asked to come back while a module is admitted,
+// and the admission ends when nobody listens to it any more.
 func TestPush_OneAtATime(t *testing.T) {
 	w := &waiting{begun: make(chan struct{})}
 	s := newStand(t, func(cfg *push.Config) { cfg.Gate = w })

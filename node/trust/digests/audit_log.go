@@ -78,7 +78,7 @@ func (l *AuditLog) commit(ctx context.Context, node string, m *edgereelv1.NodeDi
 	switch state := l.Registry.State(); {
 	case !isWellFormed(m):
 		return errors.New("the report is malformed")
-	case !l.MayWrite() || !state.AtLedger6():
+	case !l.MayWrite():
 		return errors.New("this node cannot write to the audit log now")
 	case state.CountRecent(actor, registry.ActionNodeDigests, now.Add(-time.Hour).UnixMilli()) >= maxPerHour:
 		return fmt.Errorf("the node has reported %d times in the last hour", maxPerHour)

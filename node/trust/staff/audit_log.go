@@ -31,9 +31,6 @@ func (s *Service) ReadAuditLog(ctx context.Context, req *edgereelv1.ReadAuditLog
 	}
 	s.Registry.CatchUp(ctx)
 	state := s.Registry.State()
-	if !state.AtLedger6() {
-		return nil, api.Refuse("not_activated", "the audit log needs ledger version 6")
-	}
 	res, action := &edgereelv1.ReadAuditLogResponse{}, strings.ToLower(req.GetAction())
 	for e := range state.Events(req.GetAfterSeq()) {
 		switch {

@@ -40,11 +40,11 @@ func (p Policy) ByToken() bool {
 // Unchosen reports whether the cluster accepts names although nobody has asked for that.
 func (p Policy) Unchosen() bool { return p.Config.Approvals == "" && !p.ByToken() }
 
-// Run records the switch in the registry if this node's configuration asks for it, as soon as
-// the registry supports it. Each shard's leader copies it to its shard.
+// Run records the switch in the registry if this node's configuration asks for it.
+// Each shard's leader copies it to its shard.
 func (p Policy) Run(ctx context.Context) {
 	for p.ByToken() && !p.Registry.State().RequiresTokens() && wait.Next(ctx, checkEvery) {
-		if state := p.Registry.State(); !state.AtLedger6() || state.RequiresTokens() {
+		if p.Registry.State().RequiresTokens() {
 			continue
 		}
 		limited, cancel := context.WithTimeout(ctx, switchTimeout)
@@ -63,9 +63,6 @@ func (p Policy) RequireTokenApprovals(ctx context.Context, req *edgereelv1.Requi
 	}
 	ctx, cancel := context.WithTimeout(ctx, switchTimeout)
 	defer cancel()
-	if p.Registry.CatchUp(ctx); !p.Registry.State().AtLedger6() {
-		return nil, api.Refuse("not_activated", "approvals by token need ledger version 6")
-	}
 	holder := gateway.ClaimsOf(ctx).Actor()
 	_, err := p.Registry.Submit(ctx, registry.Op{Person: holder, Actor: holder, Reason: req.GetReason(), RequireTokens: &registry.RequireTokens{}})
 	if refusal, ok := errors.AsType[*registry.Refusal](err); ok {

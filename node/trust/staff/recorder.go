@@ -44,7 +44,7 @@ func (r *Recorder) Note(ctx context.Context, actor string, note registry.Note) e
 	note.AtMS = r.Now().UnixMilli()
 	op := registry.Op{ID: id, Person: "node " + note.Node, Actor: actor, Note: &note}
 	// An event must not overtake those that are waiting.
-	if waiting, _ := r.waiting(); len(waiting) == 0 && r.Registry.State().AtLedger6() {
+	if waiting, _ := r.waiting(); len(waiting) == 0 {
 		if err := r.commit(ctx, op); err == nil || isRefusal(err) {
 			return err
 		}
@@ -62,9 +62,6 @@ func (r *Recorder) Note(ctx context.Context, actor string, note registry.Note) e
 // Run commits the waiting events until ctx is done.
 func (r *Recorder) Run(ctx context.Context) {
 	for wait.Next(ctx, checkEvery) {
-		if !r.Registry.State().AtLedger6() {
-			continue
-		}
 		waiting, err := r.waiting()
 		for i := 0; err == nil && i < len(waiting); i++ {
 			err = r.commitFile(ctx, waiting[i])
