@@ -36,10 +36,7 @@ type bank struct {
 	ended string
 	// leader is who the nodes say decides; themselves where it is empty.
 	leader string
-	// older nodes do not know commitments; others show this one, and keep it or not.
-	older bool
-	// rolling: sessions are opened at a node that is older still.
-	rolling   bool
+	// shown is the commitment that the nodes show, and committed is the one that a session gets.
 	shown     string
 	committed string
 	log       []seen
@@ -156,9 +153,6 @@ func (n *branch) position() *edgereelv1.Position {
 }
 
 func (n *branch) Play(ctx context.Context, request *edgereelv1.PlayRequest) (*edgereelv1.PlayResponse, error) {
-	if (n.bank.older || n.bank.rolling && n.node != "eu") && request.GetRequestId() != "" {
-		return nil, refusal(edgereelv1.Effect_EFFECT_NOT_APPLIED, "unknown_field")
-	}
 	key := fmt.Sprintf("%s/%d", request.GetSession(), request.GetStep())
 	response, err := n.bank.serve(ctx, n.node, "play", key, request, func() proto.Message {
 		n.bank.balance -= request.GetStakeMinor()
@@ -185,9 +179,6 @@ func (n *branch) LookUpStep(ctx context.Context, request *edgereelv1.LookUpStepR
 func (n *branch) GetWallet(_ context.Context, request *edgereelv1.GetWalletRequest) (*edgereelv1.GetWalletResponse, error) {
 	n.bank.mu.Lock()
 	defer n.bank.mu.Unlock()
-	if n.bank.older && request.GetCommitNext() {
-		return nil, refusal(edgereelv1.Effect_EFFECT_NOT_APPLIED, "unknown_field")
-	}
 	wallet := &edgereelv1.Wallet{Wallet: request.GetWallet(), BalanceMinor: n.bank.balance, WalletSeq: n.bank.seq, NextCommitment: n.bank.shown}
 	for _, session := range n.bank.sessions {
 		wallet.Sessions = append(wallet.Sessions, proto.CloneOf(session))
@@ -196,9 +187,6 @@ func (n *branch) GetWallet(_ context.Context, request *edgereelv1.GetWalletReque
 }
 
 func (n *branch) OpenSession(ctx context.Context, request *edgereelv1.OpenSessionRequest) (*edgereelv1.OpenSessionResponse, error) {
-	if (n.bank.older || n.bank.rolling) && request.GetCommitment() != "" {
-		return nil, refusal(edgereelv1.Effect_EFFECT_NOT_APPLIED, "unknown_field")
-	}
 	response, err := n.bank.serve(ctx, n.node, "open_session", request.GetKey(), request, func() proto.Message {
 		n.bank.opened++
 		n.bank.seq++

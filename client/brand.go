@@ -18,7 +18,7 @@ func (o *Operator) Brand(ctx context.Context, operator string) (*edgereelv1.Bran
 }
 
 // LanguageFile returns a complete language file with the texts that an operator's players read in a
-// language. It is empty if the node is too old. An empty name means the token's operator.
+// language. An empty name means the token's operator.
 func (o *Operator) LanguageFile(ctx context.Context, operator, language string) (string, error) {
 	res, err := invoke(ctx, &o.handle, operation{kind: "get_brand", timeout: operateCall}, (*node).GetBrand, &edgereelv1.GetBrandRequest{Operator: operator, Language: language})
 	return res.GetLanguageJson(), err

@@ -108,8 +108,6 @@ type node struct {
 	mu   sync.Mutex
 	gone chan struct{}
 	late map[*flight]struct{}
-	// noRequestIDUntil is set if the node has rejected a request id; see sendStep.
-	noRequestIDUntil atomic.Pointer[time.Time]
 }
 
 // playerWallet calls the player service's GetWallet. The method cannot be called on n

@@ -2,9 +2,7 @@ package client_test
 
 import (
 	"context"
-	"crypto/tls"
 	"crypto/x509"
-	"errors"
 	"fmt"
 	"net"
 	"net/netip"
@@ -12,8 +10,6 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
-
-	"github.com/quic-go/quic-go"
 
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/testkit/loopback"
@@ -32,7 +28,7 @@ type limitedNodes struct {
 	limits    map[connlimit.Error][]*connlimit.Limit
 }
 
-// startLimited starts the nodes. With late, they refuse streams after the handshake, as v0.5.0 does.
+// startLimited starts the nodes. With late, they refuse streams after the handshake.
 func startLimited(t *testing.T, late bool) *limitedNodes {
 	s, authority, b := &limitedNodes{t: t, limits: map[connlimit.Error][]*connlimit.Limit{}}, newAuthority(t), newBank(nil)
 	for i, n := range regions {
@@ -135,7 +131,7 @@ func TestConnectionLimit_ARefusalIsCheapAndNamed(t *testing.T) {
 	}{
 		"streams":             {limit: connlimit.Streams},
 		"streams per address": {limit: connlimit.StreamsPerAddress},
-		"an older node":       {limit: connlimit.Streams, late: true},
+		"a late refusal":      {limit: connlimit.Streams, late: true},
 		"HTTP3":               {limit: connlimit.HTTP, mode: client.StreamOff},
 		"HTTP3 per address":   {limit: connlimit.HTTPPerAddress, mode: client.StreamOff},
 		"TCP":                 {limit: connlimit.HTTP, noUDP: true},
@@ -265,20 +261,4 @@ func TestConnectionLimit_AStandbyOverHTTPGivesItsPlaceToAPlayer(t *testing.T) {
 			}
 		})
 	}
-}
-
-// A client of v0.5.0 waits after this alert, and tries TCP after any other.
-func TestConnectionLimit_AnOlderClientGetsInternalError(t *testing.T) {
-	loopback.Simulate(t, func(t *testing.T) {
-		s := startLimited(t, false)
-		s.set(connlimit.Streams, 0)
-		socket, err := loopback.Of(t).ListenUDP("127.0.0.1:0")
-		s.must(err)
-		defer socket.Close()
-		secure := &tls.Config{MinVersion: tls.VersionTLS13, NextProtos: []string{transport.ALPNPlay}, RootCAs: s.roots}
-		_, err = quic.Dial(t.Context(), socket, s.listeners[0].endpoint.Addr(), secure, nil)
-		if alert, ok := errors.AsType[*quic.TransportError](err); !ok || alert.ErrorCode != 0x100+80 {
-			t.Error(err)
-		}
-	})
 }

@@ -49,7 +49,6 @@ const (
 	codeNewCommitment    = "commitment_changed"
 	codeUnknownSession   = "unknown_session"
 	codeUnknownStep      = "unknown_step"
-	codeUnknownField     = "unknown_field"
 	codeKeyReused        = "key_reused"
 	codeTooFast          = "too_fast"
 	codeRoundOpen        = "round_open"

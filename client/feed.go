@@ -126,7 +126,7 @@ func (n *node) follow(ctx context.Context, request *edgereelv1.FollowRequest, de
 }
 
 // onAnyNode tries the nodes, nearest first, until call succeeds. One node's refusal is not
-// final, because that node may be an edge, run an older release or lack a part of the journal.
+// final, because that node may be an edge or lack a part of the journal.
 func (f *Feed) onAnyNode(ctx context.Context, call func(context.Context, *node) error) error {
 	p := &progress{}
 	for began := f.c.cfg.Now(); ; wait.For(ctx, feedPause) {

@@ -40,8 +40,7 @@ func (n *NodeCaller) Status(ctx context.Context) (*edgereelv1.StatusResponse, er
 	return invoke(ctx, &n.handle, operation{kind: "status", pinned: true}, (*node).Status, request)
 }
 
-// StatusWithMetrics is Status with the node's metrics. Nodes of v0.2.0 and older refuse it
-// with the code unknown_field.
+// StatusWithMetrics is Status with the node's metrics.
 func (n *NodeCaller) StatusWithMetrics(ctx context.Context) (*edgereelv1.StatusResponse, error) {
 	request := &edgereelv1.StatusRequest{WithMetrics: true}
 	return invoke(ctx, &n.handle, operation{kind: "status", pinned: true, timeout: operateCall}, (*node).Status, request)
@@ -54,7 +53,6 @@ func (n *NodeCaller) AddVoter(ctx context.Context, shard uint32, voter string) (
 }
 
 // AddVoterInPlaceOf is like AddVoter, but names the voter that the caller will remove next.
-// Nodes up to v0.3.0 reject the call with unknown_field, unless replaces is empty.
 func (n *NodeCaller) AddVoterInPlaceOf(ctx context.Context, shard uint32, voter, replaces string) (*edgereelv1.AddVoterResponse, error) {
 	request := &edgereelv1.AddVoterRequest{Shard: shard, Node: voter, Replaces: replaces}
 	return invoke(ctx, &n.handle, operation{kind: "add_voter", pinned: true, timeout: operateCall}, (*node).AddVoter, request)
@@ -99,8 +97,7 @@ func (n *NodeCaller) Replay(ctx context.Context, shard uint32, fromSeq, toSeq ui
 }
 
 // ReplayRange is like Replay, but the node reads only the range and the earlier records
-// that contextSeqs lists; see ReplayRequest. Nodes up to v0.2.0 reject the call with
-// unknown_field.
+// that contextSeqs lists; see ReplayRequest.
 func (n *NodeCaller) ReplayRange(ctx context.Context, shard uint32, fromSeq, toSeq uint64, contextSeqs []uint64) (*edgereelv1.ReplayResponse, error) {
 	request := &edgereelv1.ReplayRequest{Shard: shard, FromSeq: fromSeq, ToSeq: toSeq, RangeOnly: true, ContextSeqs: contextSeqs}
 	return invoke(ctx, &n.handle, operation{kind: "replay", pinned: true, timeout: longCall}, (*node).Replay, request)

@@ -27,15 +27,10 @@ func (o *Operator) GetWallet(ctx context.Context, wallet string, stale bool) (*e
 	return invoke(ctx, &o.handle, operation{kind: "read", local: stale}, (*node).operatorWallet, request)
 }
 
-// CheckPlay reads a wallet, and reports whether its player can play. The response has no PlayCheck
-// if a node is too old to make one.
+// CheckPlay reads a wallet, and reports whether its player can play.
 func (o *Operator) CheckPlay(ctx context.Context, wallet string) (*edgereelv1.OperatorGetWalletResponse, error) {
 	request := &edgereelv1.OperatorGetWalletRequest{Wallet: wallet, CheckPlay: true}
-	res, err := invoke(ctx, &o.handle, operation{kind: "read"}, (*node).operatorWallet, request)
-	if CodeOf(err) == codeUnknownField {
-		return o.GetWallet(ctx, wallet, false)
-	}
-	return res, err
+	return invoke(ctx, &o.handle, operation{kind: "read"}, (*node).operatorWallet, request)
 }
 
 // Deposit credits a wallet.

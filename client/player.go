@@ -3,11 +3,9 @@ package client
 import (
 	"context"
 	"fmt"
-	"time"
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 )
 
@@ -48,19 +46,11 @@ func (p *Player) OpenSession(ctx context.Context, game, key, clientSeed string) 
 
 // CommitNext is like GetWallet, but also makes the cluster choose the server seed of
 // the next session if it has not yet done so. The returned NextCommitment is a hash of
-// that seed, to be passed to OpenCommitted. NextCommitment is empty if the cluster
-// does not support this feature yet, or if the node runs v0.1.0.
+// that seed, to be passed to OpenCommitted.
 func (p *Player) CommitNext(ctx context.Context) (*edgereelv1.GetWalletResponse, error) {
 	p.c.rememberPlayer(p.currentToken(), p.wallet) // while the connections of the probes are still open
 	request := &edgereelv1.GetWalletRequest{Wallet: p.wallet, CommitNext: true}
-	found, err := invoke(ctx, &p.handle, operation{kind: "read"}, (*node).playerWallet, request)
-	if CodeOf(err) == codeUnknownField {
-		if found, err = p.GetWallet(ctx, false); err == nil {
-			found = proto.CloneOf(found)          // Config.Observe may have kept the original
-			found.GetWallet().NextCommitment = "" // this node relays the commitment but would reject it in a request
-		}
-	}
-	return found, err
+	return invoke(ctx, &p.handle, operation{kind: "read"}, (*node).playerWallet, request)
 }
 
 // OpenCommitted is like OpenSession, but requires the session to use the server seed
@@ -70,12 +60,6 @@ func (p *Player) CommitNext(ctx context.Context) (*edgereelv1.GetWalletResponse,
 func (p *Player) OpenCommitted(ctx context.Context, game, key, clientSeed, commitment string) (*edgereelv1.OpenSessionResponse, error) {
 	request := &edgereelv1.OpenSessionRequest{Wallet: p.wallet, Game: game, Key: key, ClientSeed: clientSeed, Commitment: commitment}
 	opened, err := invoke(ctx, &p.handle, operation{kind: "open_session"}, (*node).OpenSession, request)
-	if commitment != "" && CodeOf(err) == codeUnknownField {
-		// During a rolling upgrade the call may reach a v0.1.0 node, which rejects the
-		// commitment field. The leader uses the committed seed even without that
-		// field.
-		opened, err = p.OpenSession(ctx, game, key, clientSeed)
-	}
 	if got := opened.GetSession().GetCommitment(); err == nil && commitment != "" && got != commitment {
 		return opened, &Error{
 			Effect: NotApplied, Code: CodeCommitmentBroken, Hint: "Close the session without playing, and report the node.",
@@ -100,30 +84,12 @@ func (p *Player) play(ctx context.Context, request *edgereelv1.PlayRequest, yiel
 	played, err := invoke(ctx, &p.handle, operation{
 		kind: "play", yields: yields,
 		lookUp: func(ctx context.Context, n *node) (proto.Message, error) { return n.LookUpStep(ctx, ask) },
-	}, p.c.sendStep, request)
+	}, (*node).Play, request)
 	if err == nil {
 		p.inRound.Store(played.GetRoundOpen())
 		p.c.rememberPlayer(p.currentToken(), p.wallet)
 	}
 	return played, err
-}
-
-// sendStep makes one attempt of a step. Nodes up to v0.2.0 reject the request id, so such a
-// node gets steps without one for the next ten seconds.
-func (c *Client) sendStep(n *node, ctx context.Context, request *edgereelv1.PlayRequest) (*edgereelv1.PlayResponse, error) { //nolint:revive // invoke expects this order
-	if request.GetRequestId() == "" {
-		return n.Play(ctx, request)
-	}
-	if until := n.noRequestIDUntil.Load(); until == nil || c.cfg.Now().After(*until) {
-		played, err := n.Play(ctx, request)
-		if err == nil || api.DetailOf(err).GetCode() != codeUnknownField {
-			return played, err
-		}
-		n.noRequestIDUntil.Store(new(c.cfg.Now().Add(10 * time.Second)))
-	}
-	request = proto.CloneOf(request)
-	request.RequestId = ""
-	return n.Play(ctx, request)
 }
 
 // LookUpStep returns the result of a committed step.

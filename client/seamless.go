@@ -37,8 +37,7 @@ func (o *Operator) ListOutbox(ctx context.Context, request *edgereelv1.ListOutbo
 	return invoke(ctx, &o.handle, operation{kind: "list_outbox", timeout: operateCall}, (*node).ListOutbox, request)
 }
 
-// CheckPlayers reports whether wallets of a seamless operator belong to the given players. Nodes up
-// to v0.4.0 reject the call with unknown_procedure.
+// CheckPlayers reports whether wallets of a seamless operator belong to the given players.
 func (o *Operator) CheckPlayers(ctx context.Context, request *edgereelv1.CheckPlayersRequest) (*edgereelv1.CheckPlayersResponse, error) {
 	return invoke(ctx, &o.handle, operation{kind: "check_players", timeout: operateCall}, (*node).CheckPlayers, request)
 }

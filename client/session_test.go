@@ -254,42 +254,6 @@ func TestSession_ChoiceStaysInItsRound(t *testing.T) {
 	})
 }
 
-// TestSit_AtTheFirstRelease: nodes of v0.1.0 refuse what they do not know, though
-// they pass a later leader's commitment on. Players sit down there all the same.
-func TestSit_AtTheFirstRelease(t *testing.T) {
-	inBubble(t, nil, func(t *testing.T, c *client.Client, b *bank, _ network) {
-		b.older, b.shown = true, "shown"
-		if session, err := c.Player("token", "w").Sit(t.Context(), "comet-spins", ""); err != nil || session.ID() != "w-1" {
-			t.Errorf("told %v", err)
-		}
-	})
-}
-
-// TestSit_WhileNodesAreReplaced: the node that showed a commitment runs this release, the one
-// that opens the session still the first.
-func TestSit_WhileNodesAreReplaced(t *testing.T) {
-	inBubble(t, nil, func(t *testing.T, c *client.Client, b *bank, _ network) {
-		b.rolling, b.shown, b.committed = true, "shown", "shown"
-		if session, err := c.Player("token", "w").Sit(t.Context(), "comet-spins", ""); err != nil || session.ID() != "w-1" {
-			t.Errorf("told %v", err)
-		}
-	})
-}
-
-// TestSit_ClaimsToBeOlder: a node that has shown a commitment does not get rid of it by
-// refusing to be told.
-func TestSit_ClaimsToBeOlder(t *testing.T) {
-	inBubble(t, nil, func(t *testing.T, c *client.Client, b *bank, _ network) {
-		b.rolling, b.shown, b.committed = true, "shown", "chosen"
-		if _, err := c.Player("token", "w").Sit(t.Context(), "comet-spins", ""); client.CodeOf(err) != client.CodeCommitmentBroken {
-			t.Errorf("told %v", err)
-		}
-		if n := len(b.attempts("close_session")); n != 1 {
-			t.Errorf("the session was closed %d times", n)
-		}
-	})
-}
-
 // TestSit_BrokenCommitment: a session with another seed than the one shown is closed, so
 // that nobody who sits down again plays in it.
 func TestSit_BrokenCommitment(t *testing.T) {
@@ -359,20 +323,4 @@ func TestSession_WrongBetInARoundLocksNobodyOut(t *testing.T) {
 			})
 		})
 	}
-}
-
-func TestSession_RetryAtAnOlderNodeStakesOnce(t *testing.T) {
-	script := func(s *seen) action { return action{applied: true, silent: s.kind == "play" && s.node == "eu"} }
-	inBubble(t, script, func(t *testing.T, c *client.Client, b *bank, _ network) {
-		b.rolling = true
-		before := b.balance
-		session, err := c.Player("token", "w").Sit(t.Context(), "comet-spins", "")
-		if err != nil {
-			t.Fatal(err)
-		}
-		played, err := session.Play(t.Context(), client.Bet{Mode: "base", StakeMinor: 100})
-		if err != nil || played.GetBalanceMinor() != before-100 || len(b.attempts("play")) != 2 {
-			t.Errorf("played %v, %v in %d attempts", played, err, len(b.attempts("play")))
-		}
-	})
 }

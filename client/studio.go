@@ -72,9 +72,6 @@ func (s *Studio) Releases(ctx context.Context, game string) (*edgereelv1.ListRel
 	all := &edgereelv1.ListReleasesResponse{}
 	for from := ""; ; {
 		page, err := list(&edgereelv1.ListReleasesRequest{PageReleases: pageReleases, FromGame: from})
-		if CodeOf(err) == codeUnknownField { // v0.7.0 has no pages
-			return list(&edgereelv1.ListReleasesRequest{})
-		}
 		if err != nil {
 			return nil, err
 		}

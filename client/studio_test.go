@@ -33,8 +33,6 @@ type mill struct {
 	pushes  int
 	seen    *[]string // names of the nodes that were asked to push
 	answer  []byte    // what GetBlob gives
-	// hasPages is false for a node of v0.7.0.
-	hasPages bool
 
 	uploading sync.Mutex // a large file has concurrent chunks
 }
@@ -230,26 +228,16 @@ func TestBlob(t *testing.T) {
 
 func (m *mill) ListReleases(_ context.Context, req *edgereelv1.ListReleasesRequest) (*edgereelv1.ListReleasesResponse, error) {
 	all := []*edgereelv1.Release{{Game: "a"}, {Game: "b"}}
-	switch {
-	case !m.hasPages && req.GetPageReleases() > 0:
-		return nil, refusal(edgereelv1.Effect_EFFECT_NOT_APPLIED, "unknown_field")
-	case !m.hasPages:
-		return &edgereelv1.ListReleasesResponse{Releases: all}, nil
-	case req.GetFromGame() == "b":
+	if req.GetFromGame() == "b" {
 		return &edgereelv1.ListReleasesResponse{Releases: all[1:]}, nil
 	}
 	return &edgereelv1.ListReleasesResponse{Releases: all[:1], NextGame: "b"}, nil
 }
 
-func TestReleases_JoinsPagesOrAsksAnOlderNodeOnce(t *testing.T) {
-	inMill(t, func(t *testing.T, c *client.Client, mills map[string]*mill, _ *wire) {
-		for _, hasPages := range []bool{false, true} {
-			for _, m := range mills {
-				m.hasPages = hasPages
-			}
-			if list, err := c.Studio("token").Releases(t.Context(), ""); err != nil || len(list.GetReleases()) != 2 {
-				t.Errorf("with pages: %t, the list is %v: %v", hasPages, list, err)
-			}
+func TestReleases_JoinsPages(t *testing.T) {
+	inMill(t, func(t *testing.T, c *client.Client, _ map[string]*mill, _ *wire) {
+		if list, err := c.Studio("token").Releases(t.Context(), ""); err != nil || len(list.GetReleases()) != 2 {
+			t.Errorf("the list is %v: %v", list, err)
 		}
 	})
 }

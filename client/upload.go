@@ -135,8 +135,8 @@ func (u *upload) run(ctx context.Context, tell func(uint64)) error {
 	}
 }
 
-// nextBatch returns the number of chunks to send next. Batches stay small with an older
-// node, which ignores chunks that arrive out of order.
+// nextBatch returns the number of chunks to send next. Batches shrink if the node does not
+// accept a whole one in time.
 func nextBatch(pieces uint64, accepted bool, took time.Duration) uint64 {
 	if !accepted || took > batchTime {
 		return max(pieces/2, 1)
@@ -174,9 +174,7 @@ func (u *upload) sendBatch(ctx context.Context, offset uint64, data []byte) (sum
 	sending.Wait()
 	for _, r := range receipts {
 		sum.answered, sum.stored, sum.next = sum.answered || r.answered, sum.stored || r.stored, max(sum.next, r.next)
-		// Chunks of one batch collide on an older node, which is no reason to pause.
-		collided := r.failed != nil && len(receipts) > 1 && r.failed.detail.GetCode() == "upload_busy"
-		if sum.failed == nil && !collided {
+		if sum.failed == nil {
 			sum.failed = r.failed
 		}
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/edgereel/edgereel/client"
 )
 
-// The nodes behave like those of v0.3.0, which ignore chunks that arrive out of order.
+// These nodes ignore chunks that arrive out of order.
 func TestPush_ALargeFileStaysWithItsNode(t *testing.T) {
 	inMill(t, func(t *testing.T, c *client.Client, mills map[string]*mill, w *wire) {
 		const sent = 9 << 20

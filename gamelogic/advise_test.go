@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/edgereel/edgereel/gamelogic"
+	"github.com/edgereel/edgereel/testkit/simulated"
 )
 
 // adviser is a guest whose strategy is to return what the first byte of the
@@ -140,7 +141,7 @@ func TestSimulator_FollowsTheStrategy(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer sim.Close()
-	won, steps, err := sim.Round(gamelogic.NewStream([32]byte{1}, m.Digest(), 0), "base", 100)
+	won, steps, err := simulated.Round(m, sim, gamelogic.NewStream([32]byte{1}, m.Digest(), 0), "base", 100)
 	if err != nil || won != 7 || steps != 2 {
 		t.Fatalf("won %d in %d steps, %v", won, steps, err)
 	}

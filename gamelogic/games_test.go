@@ -10,6 +10,7 @@ import (
 	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/games"
 	"github.com/edgereel/edgereel/games/par"
+	"github.com/edgereel/edgereel/testkit/simulated"
 	"github.com/edgereel/edgereel/testkit/tier"
 )
 
@@ -281,7 +282,7 @@ func simulatedReturn(t *testing.T, rounds int) {
 			stream := gamelogic.NewStream(sha256.Sum256([]byte(tt.game)), m.Digest(), 1)
 			won, hits := int64(0), 0
 			for range n {
-				win, _, err := sim.Round(stream, tt.mode, stake)
+				win, _, err := simulated.Round(m, sim, stream, tt.mode, stake)
 				if err != nil {
 					t.Fatal(err)
 				}

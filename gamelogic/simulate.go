@@ -2,8 +2,6 @@ package gamelogic
 
 import (
 	"context"
-	"errors"
-	"fmt"
 
 	"github.com/edgereel/edgereel/gamelogic/internal/paths"
 )
@@ -11,8 +9,6 @@ import (
 // MaxRoundSteps is the number of steps after which a simulation gives up on a round
 // that has not closed.
 const MaxRoundSteps = 10_000
-
-var errEndless = errors.New("gamelogic: the round does not close")
 
 // Simulator plays rounds on a dedicated instance. It restores memory and globals
 // before every step, as in production, so a module cannot detect that it is being
@@ -52,16 +48,6 @@ func (m *Module) newSimulator(ctx context.Context, restores bool) (*Simulator, e
 	}
 	return &Simulator{m: m, in: in, restores: restores, recorder: paths.NewRecorder(ctx)}, nil
 }
-
-// Guess returns false.
-//
-// Deprecated: Every restore is complete, so there is no partial mode to switch to.
-func (*Simulator) Guess() bool { return false }
-
-// Settled returns true.
-//
-// Deprecated: Every restore is complete, so results need no confirmation.
-func (*Simulator) Settled() bool { return true }
 
 // putBack prepares the instance for the next call.
 func (s *Simulator) putBack() error {
@@ -135,28 +121,6 @@ func (s *Simulator) record(st *Step, p *plan, out *Outcome, err error) {
 	}
 	step.Values = values
 	s.recorder.Record(result)
-}
-
-// Round plays a whole round with the declared strategy (Advise) and returns its
-// win, without any fraction of a minor unit, and its number of steps.
-func (s *Simulator) Round(draws *Stream, mode string, stakeMinor int64) (winMinor int64, steps int, err error) {
-	st := Step{Mode: mode, Action: s.m.manifest.Actions[0].Name, StakeMinor: stakeMinor}
-	var out Outcome
-	for steps = 1; steps <= MaxRoundSteps; steps++ {
-		st.Draws = draws.Step()
-		if err := s.PlayInto(&st, &out); err != nil {
-			return 0, steps, fmt.Errorf("simulate step %d: %w", steps, err)
-		}
-		st.AddWin(out.WinMinor, out.WinFraction)
-		if out.Closed {
-			return st.WonMinor, steps, nil
-		}
-		st.State = out.State
-		if st.Action, st.Choice, err = s.Advise(st, out.NextActions); err != nil {
-			return 0, steps, fmt.Errorf("ask for the strategy after step %d: %w", steps, err)
-		}
-	}
-	return 0, steps, errEndless
 }
 
 // Close frees the instance. It is idempotent.

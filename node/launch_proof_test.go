@@ -8,6 +8,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/api/token"
+	"github.com/edgereel/edgereel/audit/fairness"
 	"github.com/edgereel/edgereel/audit/verify"
 )
 
@@ -39,8 +40,9 @@ func (c launchCluster) testProofs(t *testing.T) {
 		t.Errorf("the brand's auditor got %v, and another brand's %v", own, foreign)
 	}
 	keys := returns(t, "", auditorOf("rival").GetCheckpoint, &edgereelv1.GetCheckpointRequest{Shard: own.GetShard()}).GetKeys()
-	proved, err := verify.CheckProof([]byte(proof), keys)
+	proved, records, err := verify.OpenProof([]byte(proof), keys)
 	must(t, err)
+	must(t, fairness.CheckRecords(records))
 	if r := proved.Round; r.Seed != closed.GetSeed() || r.SeedFirst() != nil || !strings.HasPrefix(proved.Origin, cluster1+"/") {
 		t.Errorf("got %+v of %+v", proved, r)
 	}

@@ -10,6 +10,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
+	"github.com/edgereel/edgereel/audit/fairness"
 	"github.com/edgereel/edgereel/audit/verify"
 	"github.com/edgereel/edgereel/node/brands/brandfile"
 	"github.com/edgereel/edgereel/storage/blobs"
@@ -57,8 +58,9 @@ func TestLong_UnloadedVersion(t *testing.T) {
 		}
 		proof := retried(t, edgereelv1connect.NewLobbyServiceClient(c.client(launchEdge, p.token)).ProveRound, &edgereelv1.ProveRoundRequest{Wallet: p.wallet, Round: played.GetRound()})
 		keys := retried(t, c.audit(0).GetCheckpoint, &edgereelv1.GetCheckpointRequest{Shard: played.GetPosition().GetShard()}).GetKeys()
-		_, err := verify.CheckProof([]byte(proof.GetProofJson()), keys)
+		_, records, err := verify.OpenProof([]byte(proof.GetProofJson()), keys)
 		must(t, err)
+		must(t, fairness.CheckRecords(records))
 		if digests := c.finish(t, 0, demo, spin.GetSession(), &openRound{step: spin.GetStep(), next: bonus.GetNextActions()}); digests[digest.String()] == 0 {
 			t.Errorf("the demo's round was finished on %v", digests)
 		}

@@ -16,12 +16,8 @@ func issuedByOf(by *Claims) *issuedBy {
 	return &issuedBy{Subject: by.Subject, Number: by.Generation, Cluster: by.Tenant() == TenantCluster}
 }
 
-// PlayerBy is like [Issuer.PlayerOf], but the token is revoked together with by.
-func (i Issuer) PlayerBy(by Claims, player, wallet string, generation uint64, ttl time.Duration) (string, error) {
-	return i.SeamlessPlayerBy(by, player, wallet, generation, nil, ttl)
-}
-
-// SeamlessPlayerBy is like [Issuer.PlayerBy], and also sets [Claims.SealedCasinoToken].
+// SeamlessPlayerBy is like [Issuer.PlayerOf], but the token is revoked together with by. It also sets
+// [Claims.SealedCasinoToken], which may be nil.
 func (i Issuer) SeamlessPlayerBy(by Claims, player, wallet string, generation uint64, sealedCasinoToken []byte, ttl time.Duration) (string, error) {
 	if player == "" || wallet == "" {
 		return "", errors.New("issue player token: player and wallet are required")

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// roleLaunched is the only role that v0.2.0 sees in a launch code or a launched player's
-// token, and it grants nothing. That release would let the token play any game.
+// roleLaunched marks a launch code or a launched player's token, and grants nothing by itself.
+// Valid tokens are signed with it, so it cannot change.
 const roleLaunched = "launched"
 
 // Launch describes a player's visit to one game. It does not contain the player's ID,

@@ -9,9 +9,8 @@ import (
 	"time"
 )
 
-// rolePersonal is the only role that v0.2.0 sees in a personal token, and it grants
-// nothing. That release would ignore the token's limits and its revocation. v0.3.0
-// rejects a personal token with any role that it does not know.
+// rolePersonal marks a personal token, and grants nothing by itself. Valid tokens are signed with
+// it, so it cannot change.
 const rolePersonal = "personal"
 
 // subjectPattern allows only one spelling of a name, so subjects are compared as bytes.

@@ -19,8 +19,8 @@ const (
 	TenantCluster Tenant = "cluster"
 )
 
-// roleLimited is the only role that v0.3.0 sees in a token from [Issuer.Brand], and it grants
-// nothing. That release would let the token's auditor role read every brand.
+// roleLimited marks a token from [Issuer.Brand], and grants nothing by itself. Valid tokens are
+// signed with it, so it cannot change.
 const roleLimited = "limited"
 
 // Tenant returns the token's tenant. No other code may infer it from roles or names.

@@ -76,7 +76,7 @@ const (
 	RoleJoin = "join"
 	// RoleLaunch is the role of a launch code, which can only be redeemed.
 	RoleLaunch = "launch"
-	// RoleRoundLink may read the round that [Claims.RoundLink] names. It grants nothing in v0.7.0 or older.
+	// RoleRoundLink may read the round that [Claims.RoundLink] names.
 	RoleRoundLink = "round-link"
 )
 
@@ -105,7 +105,7 @@ type Claims struct {
 	RoundLink *RoundLink
 	// Limited is set if [Issuer.Brand] has limited the token's roles. See [Claims.Tenant].
 	Limited bool
-	// IssuedBy is set in a token from [Issuer.PlayerBy] or [Issuer.RoundLinkBy]. It serves only to check revocation.
+	// IssuedBy is set in a token from [Issuer.SeamlessPlayerBy] or [Issuer.RoundLinkBy]. It serves only to check revocation.
 	IssuedBy *Claims
 	// SealedCasinoToken is the encrypted token with which a seamless wallet's bets are sent.
 	SealedCasinoToken []byte

@@ -104,8 +104,7 @@ type Record struct {
 	CasinoRound string `json:"casino_round,omitempty"`
 	// PrizeMinor is the part of RoundWinMinor that a jackpot pays.
 	PrizeMinor int64 `json:"prize_minor,omitempty"`
-	// DrawsWithheld is set if the response had no DrawsDigest because the round was open. Verifiers up
-	// to v0.6.0 refuse to read this field, and would otherwise report a mismatch.
+	// DrawsWithheld is set if the response had no DrawsDigest because the round was open.
 	DrawsWithheld bool `json:"draws_withheld,omitempty"`
 }
 

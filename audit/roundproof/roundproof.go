@@ -1,5 +1,5 @@
 // Package roundproof writes and reads the file that proves that some records are in a shard's
-// journal. It does not interpret the records; verify.CheckProof turns them into a round.
+// journal. It does not interpret the records; verify.OpenProof turns them into a round.
 // docs/reference/proofs.md describes the format.
 package roundproof
 

@@ -118,7 +118,7 @@ type world struct {
 	t        *testing.T
 	games    *evaluator
 	module   gamelogic.Game
-	oldNodes bool     // the nodes reject range_only and ExportRound, as v0.2.0 does
+	noLinks  bool     // the nodes ask for a scan instead of exporting a round
 	operator string   // the only operator that the token may audit, if any
 	lost     []Range  // written off at every node
 	given    [][]byte // modules that a verification is given
@@ -301,16 +301,9 @@ func (s auditService) GetShards(ctx context.Context, req *edgereelv1.GetShardsRe
 	return res, err
 }
 
-func (s auditService) Replay(ctx context.Context, req *edgereelv1.ReplayRequest) (*edgereelv1.ReplayResponse, error) {
-	if req.GetRangeOnly() && s.w.oldNodes {
-		return nil, api.Refuse("unknown_field", "the request has an unknown field")
-	}
-	return s.Service.Replay(ctx, req)
-}
-
 func (s auditService) ExportRound(ctx context.Context, req *edgereelv1.ExportRoundRequest) (*edgereelv1.ExportRoundResponse, error) {
-	if s.w.oldNodes {
-		return nil, api.Refuse("unknown_procedure", "no such procedure")
+	if s.w.noLinks {
+		return &edgereelv1.ExportRoundResponse{NeedsScan: "the links are missing"}, nil
 	}
 	return s.Service.ExportRound(ctx, req)
 }

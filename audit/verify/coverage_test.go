@@ -98,7 +98,7 @@ func TestLedger_PassesOnlyOnWhatItRead(t *testing.T) {
 			w.copies["eu"].scanErr, w.copies["us"].scanErr = corruption, corruption
 			cut("ap", 0)
 		}, map[string]int{check.Chain: 2, check.Untold: 1}, segment, 0},
-		"a read error without a code, as from v0.2.0": {func(*Config) {
+		"a read error without a code": {func(*Config) {
 			w.copies["us"].scanErr = errors.New("hidden from the caller")
 		}, map[string]int{check.Untold: 1}, "node us responds", 2},
 		"the only replica with the head dies": {func(c *Config) {

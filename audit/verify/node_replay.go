@@ -9,7 +9,6 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/audit/check"
-	"github.com/edgereel/edgereel/client"
 )
 
 // maxContextRecords is the API's limit on ReplayRequest.context_seqs.
@@ -25,8 +24,8 @@ type rangeReplayer interface {
 type nodeReplay struct {
 	shard uint32
 	node  Node
-	// ranged is nil if the node reads its journal from the start in every call, as v0.2.0
-	// does. All remaining steps then form one batch.
+	// ranged is nil if the node cannot replay a range alone, as is true of a copy. All steps then
+	// form one batch.
 	ranged rangeReplayer
 	fault  func(kind string, seq uint64, detail string)
 
@@ -100,10 +99,5 @@ func (n *nodeReplay) call(ctx context.Context, batch *replayBatch) (*edgereelv1.
 	if n.ranged == nil || len(batch.context) > maxContextRecords {
 		return n.node.Replay(ctx, n.shard, batch.FromSeq, batch.ToSeq)
 	}
-	res, err := n.ranged.ReplayRange(ctx, n.shard, batch.FromSeq, batch.ToSeq, slices.Sorted(maps.Keys(batch.context)))
-	if client.CodeOf(err) == "unknown_field" {
-		n.ranged = nil
-		return n.call(ctx, batch)
-	}
-	return res, err
+	return n.ranged.ReplayRange(ctx, n.shard, batch.FromSeq, batch.ToSeq, slices.Sorted(maps.Keys(batch.context)))
 }

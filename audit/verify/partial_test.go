@@ -90,16 +90,14 @@ func TestCheckpoint_AfterEveryOperationEqualsOneRun(t *testing.T) {
 
 func TestRange_StartsAnywhere(t *testing.T) {
 	w := interleaved(t)
-	for _, w.oldNodes = range []bool{false, true} {
-		steps := 0
-		for seq := w.head(); seq > 0; seq-- {
-			if op, _ := wallet.DecodeOp(w.copies["eu"].records[seq-1].Input); op.Kind() == wallet.KindPlay {
-				steps++
-			}
-			r := w.run(Config{Ranges: part(seq, 0)})
-			if c := r.Coverage[0]; !r.OK || r.Partial != (seq > 1) || c.FromSeq != seq || r.Replayed+c.StepsNotReplayed != steps {
-				t.Fatalf("from %d, with %d steps: %+v", seq, steps, r)
-			}
+	steps := 0
+	for seq := w.head(); seq > 0; seq-- {
+		if op, _ := wallet.DecodeOp(w.copies["eu"].records[seq-1].Input); op.Kind() == wallet.KindPlay {
+			steps++
+		}
+		r := w.run(Config{Ranges: part(seq, 0)})
+		if c := r.Coverage[0]; !r.OK || r.Partial != (seq > 1) || c.FromSeq != seq || r.Replayed+c.StepsNotReplayed != steps {
+			t.Fatalf("from %d, with %d steps: %+v", seq, steps, r)
 		}
 	}
 	for _, beyond := range []map[uint32]Range{part(w.head()+1, 0), part(1, w.head()+1), {2: {}}} {
@@ -118,7 +116,6 @@ func TestRange_StartsAnywhere(t *testing.T) {
 	defer c.Close()
 	node, _ := c.Node("eu", "t")
 	for _, seqs := range [][]uint64{{0}, {2, 2}, {9}, make([]uint64, maxContextRecords+1)} {
-		w.oldNodes = false
 		if _, err := node.ReplayRange(t.Context(), 1, 9, 0, seqs); client.CodeOf(err) != "invalid" {
 			t.Errorf("a bad context of %d records: %v", len(seqs), err)
 		}

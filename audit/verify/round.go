@@ -19,9 +19,6 @@ var ErrNoRound = errors.New("no such round")
 // ErrShardUnread means that the round may be in a shard of which no replica responded.
 var ErrShardUnread = errors.New("the search is incomplete")
 
-// errOlderNodes means that no node could export a round, and that some lack the call.
-var errOlderNodes = errors.New("a node runs an earlier release: finish the upgrade")
-
 // nodePatience is how long an export waits for one node before it also asks the next.
 const nodePatience = time.Second
 
@@ -29,9 +26,9 @@ const nodePatience = time.Second
 // server seed in the result is empty if the round's session is still open.
 //
 // A node reads only the records of the round's wallet. Round scans whole journals instead if
-// they are offline copies, if the nodes run v0.3.0 or older, or if the wallet's links do not
-// lead to the round. It returns ErrNoRound if there is no such round, ErrShardUnread if a scan
-// could not read every shard, and ErrNoNode if no node responds.
+// they are offline copies, or if the wallet's links do not lead to the round. It returns ErrNoRound
+// if there is no such round, ErrShardUnread if a scan could not read every shard, and ErrNoNode if
+// no node responds.
 func Round(ctx context.Context, cfg Config, ref string) (*record.Round, error) {
 	round, _, err := RoundRecords(ctx, cfg, ref)
 	return round, err
@@ -56,8 +53,6 @@ func findRound(ctx context.Context, cfg Config, ref string) (*extract, error) {
 	}
 	res, err := export(ctx, cfg, want, false)
 	switch {
-	case errors.Is(err, errOlderNodes):
-		return scanForRound(ctx, cfg, want, 0)
 	case err != nil:
 		return nil, err
 	case res.GetNeedsScan() != "":
@@ -147,17 +142,10 @@ func revealsSeed(res *edgereelv1.ExportRoundResponse) bool {
 
 // exportError prefers a node's refusal to another node's silence.
 func exportError(failures []error) error {
-	var refusal error
 	for _, err := range failures {
-		switch code := client.CodeOf(err); {
-		case code == "unknown_procedure":
-			return errOlderNodes
-		case refusal == nil && code != client.CodeNoAnswer:
-			refusal = err
+		if client.CodeOf(err) != client.CodeNoAnswer {
+			return err
 		}
-	}
-	if refusal != nil {
-		return refusal
 	}
 	return fmt.Errorf("%w: %w", ErrNoNode, errors.Join(append(failures, errors.New("there is none to ask"))...))
 }

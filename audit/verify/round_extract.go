@@ -148,8 +148,7 @@ func (x *extract) keep(entry *edgereelv1.JournalEntry) {
 	x.records = append(x.records, proto.CloneOf(entry))
 }
 
-// paid records a payout that does not follow from the rest of the record. It leaves other rounds
-// alone, because the verifier of v0.2.0 rejects unknown fields.
+// paid records a payout that does not follow from the rest of the record.
 func (x *extract) paid(res *wallet.Result, amountMinor int64) {
 	carried := res.Carry.CarriedMinor != 0 || res.Carry.Fraction != res.Carry.BeforeFraction
 	if (res.Free.GrantID != "" || carried || res.Jackpot.PrizeMinor != 0) && (amountMinor != x.round.WinMinor || x.round.Refunded()) {

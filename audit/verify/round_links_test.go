@@ -285,9 +285,9 @@ func TestRound_CostIsIndependentOfOtherWallets(t *testing.T) {
 		ref := c.visit(id, "second", 30, between)
 		c.visit(id, "third", 30, between)
 		linked := c.round(ref)
-		byLinks, c.oldNodes = c.reads(), true
+		byLinks, c.noLinks = c.reads(), true
 		if diff := cmp.Diff(c.round(ref), linked); diff != "" || linked.SeedFirst() != nil || linked.Seed == "" {
-			t.Errorf("got %+v, and from older nodes: %s", linked, diff)
+			t.Errorf("got %+v, and from a scan: %s", linked, diff)
 		}
 		return byLinks, c.reads()
 	}
@@ -412,7 +412,7 @@ func TestProof_IsCurrentDespiteASlowLeader(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if proved, err := CheckProof(text, pinned); err != nil || proved.Round.Seed == "" {
+		if proved, err := checkProof(text, pinned); err != nil || proved.Round.Seed == "" {
 			t.Errorf("the proof lacks the seed of a closed session: %v", err)
 		}
 	})

@@ -7,13 +7,12 @@ import (
 	"fmt"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/audit/fairness"
 	"github.com/edgereel/edgereel/audit/roundproof"
 	"github.com/edgereel/edgereel/gamelogic/record"
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// Proof returns the proof file of a closed round, which [CheckProof] checks offline. It needs a
+// Proof returns the proof file of a closed round, which [OpenProof] checks offline. It needs a
 // running cluster, and returns ErrNoRound and ErrNoNode like [Round].
 func Proof(ctx context.Context, cfg Config, ref string) ([]byte, error) {
 	want, err := wallet.ParseRef(ref)
@@ -32,21 +31,10 @@ type Proved struct {
 	Size           int64
 }
 
-// CheckProof checks that one of the verifier keys has signed a tree that includes the records of
-// a proof file, and that they make up a closed round that paid its recorded wins. The caller still
-// has to replay the round, and to check its price and the order of its seeds.
-func CheckProof(text []byte, keys []string) (*Proved, error) {
-	proved, records, err := OpenProof(text, keys)
-	if err == nil {
-		err = fairness.CheckRecords(records)
-	}
-	if err != nil {
-		return nil, err
-	}
-	return proved, nil
-}
-
-// OpenProof is like [CheckProof], but returns the round's records instead of checking their results.
+// OpenProof checks that one of the verifier keys has signed a tree that includes the records of a
+// proof file, and that they make up a closed round. The caller still has to check the records'
+// results with [fairness.CheckRecords], to replay the round, and to check its price and the order
+// of its seeds.
 func OpenProof(text []byte, keys []string) (*Proved, []*edgereelv1.JournalEntry, error) {
 	file, signed, err := roundproof.Open(text, keys)
 	if err != nil {

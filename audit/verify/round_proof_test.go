@@ -21,6 +21,7 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	signed "github.com/edgereel/edgereel/audit/checkpoint"
+	"github.com/edgereel/edgereel/audit/fairness"
 	"github.com/edgereel/edgereel/audit/roundproof"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/wallet"
@@ -57,7 +58,7 @@ func (c *casino) prove(ref wallet.Ref) ([]byte, *Proved) {
 	if err != nil {
 		c.t.Fatal(err)
 	}
-	proved, err := CheckProof(text, pinned)
+	proved, err := checkProof(text, pinned)
 	if err != nil {
 		c.t.Fatal(err)
 	}
@@ -138,15 +139,15 @@ func TestProof_AlteringAnyFieldFails(t *testing.T) {
 		tried++
 		altered, _ := json.Marshal(document)
 		// Without its seed the proof is still true, but the round cannot be replayed.
-		if proved, err := CheckProof(altered, pinned); err == nil && (what != "proof.seed removed" || proved.Round.Seed != "") {
+		if proved, err := checkProof(altered, pinned); err == nil && (what != "proof.seed removed" || proved.Round.Seed != "") {
 			t.Errorf("%s passes", what)
 		}
 	})
 	t.Logf("%d alterations of a proof of %d bytes", tried, len(text))
-	if _, err := CheckProof(append(text, "{}"...), pinned); err == nil {
+	if _, err := checkProof(append(text, "{}"...), pinned); err == nil {
 		t.Error("trailing data passes")
 	}
-	if _, err := CheckProof(text, pinned[1:]); !errors.Is(err, signed.ErrUnknownKey) {
+	if _, err := checkProof(text, pinned[1:]); !errors.Is(err, signed.ErrUnknownKey) {
 		t.Errorf("without the signer's key: %v", err)
 	}
 }
@@ -169,7 +170,7 @@ func TestProof_AcrossARestore(t *testing.T) {
 		t.Errorf("got %+v of %+v", proved, proved.Round)
 	}
 	text, err := c.service("eu").ProveToPlayer(t.Context(), cut, "", 0)
-	if proved, _ := CheckProof([]byte(text), pinned); err != nil || !proved.Round.SeedDiscarded {
+	if proved, _ := checkProof([]byte(text), pinned); err != nil || !proved.Round.SeedDiscarded {
 		t.Errorf("a player gets a seed that only auditors may read: %s, %v", text, err)
 	}
 	if after, _ := c.prove(closed); bytes.Equal(after, before) {
@@ -232,7 +233,7 @@ func TestProof_OfAResolvedRoundNeedsEveryWin(t *testing.T) {
 	err := json.Unmarshal(text, &file)
 	file.Records = slices.Delete(file.Records, 2, 3)
 	if text, _ = json.Marshal(file); err == nil {
-		_, err = CheckProof(text, pinned)
+		_, err = checkProof(text, pinned)
 	}
 	if err == nil || !strings.Contains(err.Error(), `BalanceMinor is "999992", but should be "999991"`) {
 		t.Errorf("without its last step: %v", err)
@@ -272,4 +273,16 @@ func TestProof_Golden(t *testing.T) {
 			t.Errorf("%s has changed, so issued proofs may no longer verify: %v\n%s", path, err, text)
 		}
 	}
+}
+
+// checkProof opens a proof and checks the results of its records, as `round verify` does.
+func checkProof(text []byte, keys []string) (*Proved, error) {
+	proved, records, err := OpenProof(text, keys)
+	if err == nil {
+		err = fairness.CheckRecords(records)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return proved, nil
 }

@@ -74,16 +74,16 @@ func TestProof_TooOldToJudge(t *testing.T) {
 	list[1].op.(*wallet.OpenSession).Algorithm = 3
 	newer, err := json.Marshal(h.sign(file, list))
 	succeed(t, err)
-	if _, err := CheckProof(newer, pinned); !errors.Is(err, record.ErrTooOld) {
+	if _, err := checkProof(newer, pinned); !errors.Is(err, record.ErrTooOld) {
 		t.Errorf("a newer algorithm: %v", err)
 	}
-	proved, err := CheckProof(honest, pinned)
+	proved, err := checkProof(honest, pinned)
 	succeed(t, err)
 	unsigned, err := json.Marshal(proved.Round)
 	succeed(t, err)
 	for head, tooOld := range map[string]bool{`"schema":2`: true, `"schema":1,"later":1`: true, `"schema":0`: false, `"schema":"1"`: false} {
 		edit := func(text []byte) []byte { return bytes.Replace(text, []byte(`"schema":1`), []byte(head), 1) }
-		_, proofErr := CheckProof(edit(honest), pinned)
+		_, proofErr := checkProof(edit(honest), pinned)
 		_, recordErr := record.Parse(edit(unsigned))
 		for _, err := range []error{proofErr, recordErr} {
 			if err == nil || errors.Is(err, record.ErrTooOld) != tooOld {

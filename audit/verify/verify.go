@@ -71,8 +71,7 @@ type Config struct {
 	// Unreachable names further nodes, which the caller has already failed to reach.
 	Unreachable []string
 	// Heads maps each shard that must be verified to the minimum sequence number to
-	// read. Other shards are discovered from the nodes, but a node of v0.2.0 or older
-	// reports only those of which it has a replica.
+	// read. Other shards are discovered from the nodes.
 	Heads map[uint32]uint64
 	// Token is an operator token.
 	Token string

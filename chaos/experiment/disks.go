@@ -32,7 +32,7 @@ func (in *spawned) replaceDisks(ctx context.Context, nodes []string, put func(no
 		for dir, kept := range away {
 			errs = append(errs, os.RemoveAll(dir), os.Rename(kept, dir))
 		}
-		return errors.Join(append(errs, in.startAll(nodes)(ctx), in.supervise(ctx, nodes))...)
+		return errors.Join(append(errs, in.startAll(nodes)(ctx), in.awaitOwnDisks(ctx, nodes))...)
 	}
 	watch := func(ctx context.Context) string {
 		for _, name := range nodes {
@@ -59,23 +59,10 @@ func (in *spawned) replaceDisks(ctx context.Context, nodes []string, put func(no
 	return made, in.startAll(nodes)(ctx)
 }
 
-// supervise waits until the nodes are ready, and restarts those that exit meanwhile.
-//
-// A node of v0.5.0 or earlier may exit once after it gets its original disk back. Its peers last saw it
-// running on the replacement disk, so they may mistake the original for a stale copy
-// and reject the node. They accept it on its next start.
-func (in *spawned) supervise(ctx context.Context, nodes []string) error {
+// awaitOwnDisks waits until the nodes serve with their original disks.
+func (in *spawned) awaitOwnDisks(ctx context.Context, nodes []string) error {
 	for _, name := range nodes {
 		for !in.cluster.Ready(ctx, name) {
-			p, err := in.cluster.Node(name)
-			if err != nil {
-				return err
-			}
-			if ended, _ := p.Ended(); ended {
-				if err := in.cluster.Start(name); err != nil {
-					return err
-				}
-			}
 			if !wait.For(ctx, pollInterval) {
 				return fmt.Errorf("%s does not serve with its own disk; the end of its log:\n%s", name, in.cluster.LastLines(name, 2))
 			}

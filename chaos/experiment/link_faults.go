@@ -54,16 +54,19 @@ func (w *linkFaults) changed(pairs [][2]string) (n uint64) {
 // apply sets each link to the combination of its active rules.
 func (w *linkFaults) apply(pairs [][2]string) {
 	for _, pair := range pairs {
-		var rule links.Rule
-		for _, s := range w.active {
-			for _, p := range s.pairs {
-				if p == pair {
-					rule = worse(rule, s.rule)
-				}
+		w.links.Set(pair[0], pair[1], w.combined(pair))
+	}
+}
+
+func (w *linkFaults) combined(pair [2]string) (rule links.Rule) {
+	for _, s := range w.active {
+		for _, p := range s.pairs {
+			if p == pair {
+				rule = worse(rule, s.rule)
 			}
 		}
-		w.links.Set(pair[0], pair[1], rule)
 	}
+	return rule
 }
 
 // worse combines the effects of two rules.

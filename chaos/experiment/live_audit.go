@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -30,10 +29,8 @@ func (r *run) paymentToken() string {
 	return r.token
 }
 
-// tooOld reports whether a call failed because the cluster's release or the token predates it.
-func tooOld(err error) bool {
-	return slices.Contains([]string{"unknown_procedure", "not_activated", "wrong_role"}, client.CodeOf(err))
-}
+// lacksRole reports whether a call failed because an older release issued the token, with fewer roles.
+func lacksRole(err error) bool { return client.CodeOf(err) == "wrong_role" }
 
 // onAnyNode makes a call at one node after another until it succeeds.
 func (in *existing) onAnyNode(call func(*client.NodeCaller) error) (err error) {
@@ -59,7 +56,7 @@ func (in *existing) checkOtherBrands(ctx context.Context) error {
 			page, err = n.ListTokens(ctx, request)
 			return err
 		})
-		if err != nil && !tooOld(err) {
+		if err != nil && !lacksRole(err) {
 			return fmt.Errorf("look for other experiments: %w", err)
 		}
 		for _, t := range page.GetTokens() {
@@ -89,8 +86,8 @@ func (in *existing) logStart(ctx context.Context) error {
 		in.runToken, err = n.IssuePersonalToken(ctx, request)
 		return err
 	})
-	if tooOld(err) {
-		in.progress(fmt.Sprintf("warning: the run is not in the audit log, because the cluster or the token is of an older release: %v", err))
+	if lacksRole(err) {
+		in.progress(fmt.Sprintf("warning: the run is not in the audit log, because an older release issued its token: %v", err))
 	} else if err != nil {
 		return fmt.Errorf("no fault was injected, because the run could not be written to the audit log: %w", err)
 	}

@@ -79,7 +79,7 @@ func (in *existing) inspectBrand(ctx context.Context) error {
 	name := in.claims.Operator
 	brand, err := in.ask.Operator(in.Token).Brand(ctx, name)
 	switch {
-	case err != nil && !tooOld(err):
+	case err != nil && !lacksRole(err):
 		return fmt.Errorf("read the token's brand %s: %w", name, err)
 	case brand.GetSeamless():
 		return fmt.Errorf("the brand %s keeps its players' balances itself, so the run cannot fund any; %s", name, advice)

@@ -125,9 +125,9 @@ func TestRun_KillsInTurn(t *testing.T) {
 	}
 }
 
-// TestLong_FromFirstRelease rolls a cluster of v0.1.0d program to this one
+// TestLong_FromLatestRelease rolls a cluster of the latest release to this build
 // under play, while leaders of both are killed. Every shard takes up this one's ledger.
-func TestLong_FromFirstRelease(t *testing.T) {
+func TestLong_FromLatestRelease(t *testing.T) {
 	tier.Long(t)
 	s, text, err := scenario.Ready("upgrade-with-kills")
 	if err != nil {
@@ -135,7 +135,7 @@ func TestLong_FromFirstRelease(t *testing.T) {
 	}
 	dir := filepath.Join(t.TempDir(), "out")
 	r, err := Run(t.Context(), Config{
-		Scenario: s, Text: text, Dir: dir, Executable: released.V010.Program(t), OtherBuild: binary(t, ""), Seed: 7, Game: "comet-spins", StakeMinor: 100,
+		Scenario: s, Text: text, Dir: dir, Executable: released.Latest().Program(t), OtherBuild: binary(t, ""), Seed: 7, Game: "comet-spins", StakeMinor: 100,
 		Progress: func(text string) { t.Log(text) },
 	})
 	if err != nil {
@@ -154,7 +154,7 @@ func TestLong_FromFirstRelease(t *testing.T) {
 			var told struct {
 				Msg     string
 				Shard   uint32
-				Version uint8 `json:"ledger_version"` // of this program; the released one said "version"
+				Version uint8 `json:"ledger_version"`
 			}
 			if json.Unmarshal([]byte(line), &told) == nil && told.Msg == "ledger version activated" {
 				activated[fmt.Sprintf("%d in shard %d", told.Version, told.Shard)] = true

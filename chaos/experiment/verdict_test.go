@@ -110,15 +110,15 @@ func TestWays_Overlap(t *testing.T) {
 	w.set(links.Rule{Delay: 5}, [][2]string{pair})
 	slow := w.set(links.Rule{Delay: 10, Loss: 0.5}, [][2]string{pair})
 	cut := w.set(links.Rule{Cut: true, Loss: 0.5}, [][2]string{pair, {"b", "a"}})
-	if got := w.links.Rule("a", "b"); got != (links.Rule{Cut: true, Delay: 15, Loss: 0.75}) {
+	if got := w.combined(pair); got != (links.Rule{Cut: true, Delay: 15, Loss: 0.75}) {
 		t.Errorf("both: %+v", got)
 	}
 	w.unset(slow)
 	w.unset(cut)
-	if got := w.links.Rule("a", "b"); got != (links.Rule{Delay: 5}) {
+	if got := w.combined(pair); got != (links.Rule{Delay: 5}) {
 		t.Errorf("healed: %+v", got)
 	}
-	if got := w.links.Rule("b", "a"); got != (links.Rule{}) {
+	if got := w.combined([2]string{"b", "a"}); got != (links.Rule{}) {
 		t.Errorf("healed: %+v", got)
 	}
 }

@@ -210,13 +210,6 @@ func (l *Links) Set(from, to string, rule Rule) {
 	l.rules[[2]string{from, to}] = rule
 }
 
-// Rule returns the current rule for packets from one endpoint to another.
-func (l *Links) Rule(from, to string) Rule {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.rules[[2]string{from, to}]
-}
-
 // Changed returns how many packets from one endpoint to another have been delayed,
 // dropped, duplicated or corrupted by a Rule.
 func (l *Links) Changed(from, to string) uint64 {

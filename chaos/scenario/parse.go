@@ -98,16 +98,7 @@ func known(n *yaml.Node, keys ...string) error {
 	return nil
 }
 
-// Read reads and checks a file.
-func Read(path string) (*Scenario, error) {
-	b, err := textfile.ReadFile(path)
-	if err != nil {
-		return nil, fmt.Errorf("read scenario: %w", err)
-	}
-	return Parse(path, b)
-}
-
-// ReadPlayed reads the scenario file of a finished run. Unlike Read, it accepts faults
+// ReadPlayed reads the scenario file of a finished run. Unlike Parse, it accepts faults
 // that have no effect, because earlier builds ran such scenarios and their results
 // must stay readable. The run's verdict reports these faults; see [Scenario.Idle].
 func ReadPlayed(path string) (*Scenario, error) {

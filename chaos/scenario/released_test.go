@@ -15,6 +15,7 @@ import (
 	"encoding/json"
 	"os"
 
+	"github.com/edgereel/edgereel/chaos/scenario"
 )
 
 func main() {
@@ -32,10 +33,9 @@ func main() {
 }
 `
 
-// TestReleased_Scenarios checks that released scenario files keep their meaning.
-func TestReleased_Scenarios(t *testing.T) { released.Each(t, checkReleasedScenarios) }
-
-func checkReleasedScenarios(t *testing.T, r released.Release) {
+// TestReleased_Scenarios checks that the latest release's scenario files keep their meaning.
+func TestReleased_Scenarios(t *testing.T) {
+	r := released.Latest()
 	kept := released.Recorded(t, r, r.File("parsed.json"), func() map[string]any {
 		all, _ := released.Decode(t, r.Run(t, askReleased)).(map[string]any)
 		return all

@@ -184,10 +184,11 @@ func TestParse_Refuses(t *testing.T) {
 // where a run is judged.
 func TestIdle(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "played.yaml")
-	if err := os.WriteFile(path, []byte(strings.Replace(whole, "for: 4s}", "for: 1ns}", 1)), 0o600); err != nil {
+	text := []byte(strings.Replace(whole, "for: 4s}", "for: 1ns}", 1))
+	if err := os.WriteFile(path, text, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Read(path); err == nil {
+	if _, err := Parse(path, text); err == nil {
 		t.Error("a fault of a nanosecond is taken")
 	}
 	s, err := ReadPlayed(path)

@@ -26,7 +26,7 @@ func TestCompletion_Bash(t *testing.T) {
 		{"clu\tdec\t--j\t", "cluster|decommission|--json"},
 		{"round resolve --as=ref\t", "round|resolve|--as=refund"},
 		{"cluster rotate --reason 'a b' --person=a@b:c se\t", "cluster|rotate|--reason|a b|--person=a@b:c|seeds"},
-		{"cluster token ann --role admin,stu\t", "cluster|token|ann|--role|admin,studio"},
+		{"cluster issue-token ann --role admin,stu\t", "cluster|issue-token|ann|--role|admin,studio"},
 		{"node --config prod\t", "node|--config|prod node.yaml"},
 		{"node --config=prod\t", "node|--config=prod node.yaml"},
 		{"dev --data=\t", "dev|--data=proofs/"},

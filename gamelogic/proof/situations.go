@@ -21,18 +21,6 @@ type Situation struct {
 // minor units. Worst is at most 0.
 type GainBounds struct{ Best, Worst float64 }
 
-// Solve enumerates the rest of the round from each situation, and bounds the gain of every
-// strategy that uses only what is shown from there on. It serves modes whose opening step is
-// too large for Exact, and returns ErrTooLarge if the rest is too large as well.
-func Solve(ctx context.Context, m *gamelogic.Module, cfg ExactConfig, situations []Situation) ([]GainBounds, Size, error) {
-	starts := make([]Start, len(situations))
-	for i, s := range situations {
-		starts[i].Situation = s
-	}
-	s, err := SolveFrom(ctx, m, cfg, starts)
-	return s.Bounds, s.Size, err
-}
-
 // Start is a situation with the number of rounds that reached it, and an Excerpt of what one of
 // them showed.
 type Start struct {

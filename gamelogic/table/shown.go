@@ -25,12 +25,8 @@ func frame(id, payoutX100 uint64, part, parts int) []byte {
 // that shows the row's payout. It returns ErrFormat otherwise. The check is needed
 // because a file that Import did not write could show one win and pay another. It
 // could also make winning rounds unreadable, so that they never pay.
-func (g *Game) CheckShown(ctx context.Context) error {
-	return g.CheckShownWithProgress(ctx, func(_, _ uint64) {})
-}
-
-// CheckShownWithProgress is like CheckShown, and reports how many rows it has checked.
-func (g *Game) CheckShownWithProgress(ctx context.Context, progress func(done, total uint64)) error {
+// It reports how many rows it has checked.
+func (g *Game) CheckShown(ctx context.Context, progress func(done, total uint64)) error {
 	var done, total uint64
 	for _, m := range g.modes {
 		total += uint64(len(m.rows))

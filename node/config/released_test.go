@@ -81,6 +81,7 @@ import (
 	"encoding/json"
 	"os"
 
+	"github.com/edgereel/edgereel/node/config"
 )
 
 func main() {

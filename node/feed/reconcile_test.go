@@ -189,11 +189,9 @@ func TestReconcile_FindsARoundThatHasBeenOpenForDays(t *testing.T) {
 
 func TestReconcile_SaysWhyPlayersWereNotCompared(t *testing.T) {
 	c := newCasino(t, 0)
-	for code, want := range map[string]string{"wrong_role": "read-players", "unknown_procedure": "v0.4.0"} {
-		c.playersErr = api.Refuse(code, "refused")
-		if r, err := c.comparePlain(c.books); err != nil || !r.OK || len(r.NotCompared) != 1 || !strings.Contains(r.NotCompared[0], want) {
-			t.Errorf("%s: got %+v, %v", code, r, err)
-		}
+	c.playersErr = api.Refuse("wrong_role", "refused")
+	if r, err := c.comparePlain(c.books); err != nil || !r.OK || len(r.NotCompared) != 1 || !strings.Contains(r.NotCompared[0], "read-players") {
+		t.Errorf("got %+v, %v", r, err)
 	}
 	c.playersErr = api.Refuse("unavailable", "no leader")
 	if r, err := c.comparePlain(c.books); err == nil {

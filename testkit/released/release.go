@@ -10,7 +10,6 @@ package released
 import (
 	"encoding/json"
 	"errors"
-	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -30,7 +29,8 @@ type Release struct {
 	LedgerVersion int
 }
 
-// The releases that the current build must stay compatible with.
+// The releases whose stored data the current build must open. Only the programs of the latest one
+// must work with it.
 var (
 	V010 = Release{Version: "0.1.0", Commit: "d713114", LedgerVersion: 4}
 	V020 = Release{Version: "0.2.0", Commit: "d6449d9", LedgerVersion: 5}
@@ -126,9 +126,8 @@ func (r Release) PatchedProgram(t *testing.T, file, old, replacement string) str
 
 func (r Release) build(t *testing.T, name, path string, flags ...string) {
 	t.Helper()
-	// Up to v0.3.0 the package was internal/stamp. After v0.5.0 the version is a constant.
-	// The linker ignores a variable that does not exist.
-	stamp := fmt.Sprintf("-ldflags=-w -X %[1]s/stamp.Release=%[2]s -X %[1]s/util/stamp.Release=%[2]s", "github.com/edgereel/edgereel/internal", r.Version)
+	// Up to v0.3.0 the version is this variable. The linker ignores it in a release that lacks it.
+	stamp := "-ldflags=-w -X github.com/edgereel/edgereel/internal/stamp.Release=" + r.Version
 	// With -trimpath, packages that have not changed since the release come from the build cache.
 	args := []string{"-C", r.Source(t), "build", "-trimpath", "-buildvcs=false", stamp, "-o", path}
 	run(t, "go", slices.Concat(args, flags, []string{"./cmd/" + name})...)

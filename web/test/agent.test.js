@@ -204,13 +204,6 @@ test("only a node's yes is green, and a money freeze stays without a signature",
   assert.equal(await green("fin", "costs 0.10 EUR, and the balance is 0.00 EUR"), 0);
   assert.equal(await green("eli", "has blocked the player"), 0);
   await change(page, button(page, "Lift"), {}, "Lift the money freeze", /Not applied: .*signature.*cannot sign/);
-
-  // The node rejects the renamed field, as an earlier release rejects the real one.
-  await page.evaluate(() => {
-    const original = self.fetch;
-    self.fetch = (url, init) => original(url, { ...init, body: init.body.replace("checkPlay", "laterField") });
-  });
-  assert.equal(await green("bob", "a node is too old"), 0);
 });
 
 test("the guide's sign-in page opens the console, and the token leaves with the session", async (t) => {

@@ -141,7 +141,7 @@ function cluster({
   untold,
   nextGame,
   tally,
-  shardIds,
+  shardIds = shards.map((_, i) => i + 1),
   moves = [],
   backup = {},
   registry = { health: verdict("") },
@@ -191,7 +191,7 @@ function cluster({
     if (procedure === "GetRelease")
       return { shards: all.filter((s) => s.leader && s.shard !== untold).map(({ shard }) => ({ shard, tallies })) };
     const own = all.filter((s) => s.voters.includes(node)).map((s) => ({ ...head, ...s, ...replica(node, s.shard) }));
-    return { node, region: node, members, shardIds, registry, shards: own };
+    return { node, region: node, members, shardIds, registry, shards: own, areas: [], directories: [] };
   };
   return [names, answer];
 }
@@ -351,7 +351,7 @@ test("an action shows its token, and marks an unverified name", async () => {
   const { actedBy } = await load("console/actor");
   assert.equal(actedBy({ actor: "acme/ann", person: "bob", personVerified: true }), "token acme/ann, bob");
   assert.equal(actedBy({ actor: "acme", person: "" }), "token acme");
-  assert.equal(actedBy({ person: "Ben" }), "Ben (unverified)"); // a v0.2.0 node sends no actor
+  assert.equal(actedBy({ person: "Ben" }), "Ben (unverified)"); // a record of v0.2.0 has no actor
 });
 
 test("CSV keeps text as text and amounts exact", async () => {
@@ -378,7 +378,6 @@ test("a console link carries any id, and no id is mistaken for a credential", as
     assert.deepEqual(parseRoute(fragment), { page: "support", view: "wallet", query: { id: "w", player } });
     assert.equal(new URLSearchParams(fragment).has("token"), false);
   }
-  assert.deepEqual(parseRoute("money/w"), parseRoute(walletLink("w").slice(1)));
 });
 
 test("the English file has the client's sentences", async () => {
@@ -447,8 +446,6 @@ test("the console says which area is cut off, what needs each, and whose backup 
   assert.equal(shown(statuses(true).slice(0, 3), [])[1], "us unreachable, stops [] nova,old, unknown");
   const alarming = (answers) => areasOf(answers, []).flatMap((a) => (a.alarming ? a.area : []));
   assert.deepEqual([statuses(false), statuses(true), statuses(true).slice(0, 3)].map(alarming), [[], ["us"], ["us"]]);
-  const older = statuses(false).map((status) => ({ ...status, areas: undefined, directories: undefined }));
-  assert.equal(shown(older, [{ configured: false }])[1], "us connected, stops [] undefined, none");
 
   const behind = backup(890_000, { behind: "shard 2 lacks entries", behindAreas: ["us"] });
   assert.deepEqual(

@@ -36,10 +36,10 @@ type Config struct {
 	// Faults enables fault injection, which requires a binary built with -tags faults.
 	Faults bool
 	// RTPMargin sets limits.rtp_margin in node.yaml. If it is empty, the setting is
-	// omitted, because older binaries do not accept it.
+	// omitted.
 	RTPMargin string
 	// Apart gives each node its own encrypted key files and gives the voters the CA
-	// key, as `cluster init` does. A v0.1.0 binary supports neither.
+	// key, as `cluster init` does.
 	Apart bool
 	// Spread places the voters of different shards on different nodes where possible.
 	// By default all shards have the same voters. See scenario.Target.

@@ -68,10 +68,6 @@ type ClusterConfig struct {
 	// Output receives the logs of the groups and of the Raft library. If it is nil,
 	// they are discarded.
 	Output io.Writer
-	// Logger, if set, receives the groups' logs instead of Output.
-	//
-	// Deprecated: Use Output, which also receives the Raft library's logs.
-	Logger *slog.Logger
 }
 
 func (cfg *ClusterConfig) setDefaults() {
@@ -154,10 +150,7 @@ func NewCluster(cfg ClusterConfig) (*Cluster, error) {
 		cfg: cfg, log: slog.New(slog.DiscardHandler), observed: map[uint32]map[position]observedHead{}, stirred: make(chan struct{}),
 		network: newNetwork(rand.New(rand.NewPCG(cfg.Seed, 1)), cfg.Between), //nolint:gosec // not security-sensitive
 	}
-	switch {
-	case cfg.Logger != nil:
-		c.log = cfg.Logger
-	case cfg.Output != io.Discard:
+	if cfg.Output != io.Discard {
 		c.log = slog.New(slog.NewTextHandler(cfg.Output, nil))
 	}
 	for i := range cfg.Nodes + 1 {

@@ -24,7 +24,7 @@ import (
 func (c *cluster) analyticsAs(tokenArgs string) func(args ...string) result {
 	c.t.Helper()
 	var issued struct{ Token string }
-	c.ask(&issued, strings.Fields("cluster token "+tokenArgs)...)
+	c.ask(&issued, strings.Fields("cluster issue-token "+tokenArgs)...)
 	file, path := c.readFile(), filepath.Join(c.dir, rand.Text()+".json")
 	file.OperatorToken = issued.Token
 	if err := clusterfile.Write(path, file); err != nil {

@@ -11,18 +11,16 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/testkit/poll"
-	"github.com/edgereel/edgereel/testkit/released"
 	"github.com/edgereel/edgereel/testkit/tier"
 )
 
-// The first upgraded voter backs up the whole cluster while its peers still run v0.2.0.
-func TestLong_EnableBackupOnAnOlderCluster(t *testing.T) {
+// A running cluster gets a backup, one voter at a time.
+func TestLong_EnableBackup(t *testing.T) {
 	tier.Long(t)
-	h := startHostsOf(t, released.V020.Program(t), "")
-	h.bin = program(t)
+	h := startShardedHosts(t, program(t), "", 3)
 	target, recipient := t.TempDir(), h.ok(h.runAny("backup", "keygen", "--out", "key.txt"))
 	h.refused(h.runAny("backup", "list", "--target", target), "no_backup")
-	enable := func(node string) {
+	for _, node := range founders {
 		h.end(node)
 		path := h.path(node, "node.yaml")
 		h.must(os.WriteFile(path, fmt.Appendf(readFile(t, path), "backup: {target: {url: %q}, recipients: [%s]}\n", target, recipient), 0o600))
@@ -30,14 +28,11 @@ func TestLong_EnableBackupOnAnOlderCluster(t *testing.T) {
 		h.awaitLog(node, "node started")
 		h.awaitVoters(founders...)
 	}
-	enable(founders[0])
 	var listed string
 	poll.UntilOrReport(t, func() string { return listed }, time.Minute, func() bool {
 		listed = h.runAny("backup", "list", "--config", h.path(founders[0], "node.yaml")).stdout
 		return strings.Count(listed, " complete") == 4 && strings.Contains(listed, recipient)
 	})
-	enable(founders[1])
-	enable(founders[2])
 
 	beganMS := time.Now().UnixMilli()
 	var report struct {
@@ -51,5 +46,5 @@ func TestLong_EnableBackupOnAnOlderCluster(t *testing.T) {
 	h.join("eu-2", "voter")
 	h.awaitLog("eu-2", `"signer":"`+report.Signer)
 	h.must(os.Rename(target, target+".away"))
-	h.refused(h.run("backup", "now", "--within", "3s"), "create or mount")
+	h.refused(h.run("backup", "now", "--timeout", "3s"), "create or mount")
 }

@@ -17,7 +17,7 @@ func TestBench_Suite(t *testing.T) {
 	tier.Long(t)
 	saved := filepath.Join(t.TempDir(), "run.json")
 	var first, second benchsuite.Report
-	bench(t, &first, "suite", "--runs", "1", "--save", saved, "--against", released.V020.Program(t))
+	bench(t, &first, "suite", "--runs", "1", "--save", saved, "--against", released.Latest().Program(t))
 	if len(first.Results) != 8 {
 		t.Fatalf("want 8 results: %+v", first)
 	}

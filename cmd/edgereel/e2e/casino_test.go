@@ -48,7 +48,7 @@ func TestLong_PagesCasino(t *testing.T) {
 	rules, saved := filepath.Join(t.TempDir(), "rules.json"), filepath.Join(t.TempDir(), "saved.json")
 	write(t, rules, bytes.ReplaceAll(bytes.TrimSpace(readFile(t, "../../../games/comet-spins/rules.json")), []byte("The comet"), []byte("The new comet")))
 	c.push("--front-end", frontEnd, "--rules", rules)
-	c.studio("release", releasedGame+"@"+newVersion, "--save-rules", saved)
+	c.studio("show", releasedGame+"@"+newVersion, "--save-rules", saved)
 	if !bytes.Equal(readFile(t, saved), readFile(t, rules)) {
 		t.Error("the approver does not get the rules that were pushed")
 	}

@@ -17,7 +17,6 @@ import (
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
 	"github.com/edgereel/edgereel/testkit/poll"
-	"github.com/edgereel/edgereel/testkit/released"
 )
 
 // cluster is a running `edgereel dev`.
@@ -56,7 +55,7 @@ func startClusterOf(t *testing.T, bin, dir string, env []string, devFlags ...str
 	c := &cluster{t: t, bin: bin, dir: dir, home: t.TempDir(), hand: map[string]*process{}}
 	t.Cleanup(c.showLogs) // after dev has ended
 	// Most tests expect only the games' own wins.
-	if !contains(devFlags, "--jackpot") && strings.Contains(released.HelpOf(bin)("dev"), "jackpot") {
+	if !contains(devFlags, "--jackpot") {
 		devFlags = append([]string{"--no-jackpot"}, devFlags...)
 	}
 	dev := c.command(append([]string{"dev", "--data", dir}, devFlags...)...)

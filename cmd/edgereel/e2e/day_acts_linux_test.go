@@ -42,7 +42,7 @@ var dayActs = actList{
 	{name: "revoke", phase: morning, run: (*day).revokeInitialToken},
 	{name: "rotate-early", phase: morning, run: (*day).rotateKeys, slow: true},
 	{name: "archive", phase: morning, run: (*day).awaitArchive, slow: true},
-	{name: "upgrade", phase: morning, run: (*day).rollingUpgrade, slow: true},
+	{name: "upgrade", phase: morning, run: (*day).upgradeNodes, slow: true},
 	{name: "wallets", phase: morning, run: (*day).openRemainingWallets, check: (*day).retryDeposits},
 
 	{name: "backup", run: (*day).enableBackup},

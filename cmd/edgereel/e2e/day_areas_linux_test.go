@@ -174,7 +174,7 @@ func (d *day) openAreaWallets() {
 
 func (d *day) issueAddedBrandToken() {
 	b := &d.brands[dayAddedBrand]
-	d.ask(b, "cluster", "token", "nova", "--role", "operator")
+	d.ask(b, "cluster", "issue-token", "nova", "--role", "operator")
 	b.clerk = b.Token
 }
 
@@ -210,7 +210,7 @@ func (d *day) checkAreaBrands() {
 			return nil
 		}
 		if err == nil {
-			err = (&dayPlayer{account: a}).playRound(d.ctx, session)
+			err = (&dayPlayer{account: a}).playRound(d.ctx, session.Play)
 		}
 		if err == nil {
 			_, err = session.Close(d.ctx)

@@ -7,7 +7,6 @@ import (
 	"sync/atomic"
 
 	"github.com/edgereel/edgereel/client"
-	"github.com/edgereel/edgereel/testkit/released"
 )
 
 func (d *day) finalAudit() {
@@ -97,9 +96,6 @@ func (d *day) expectFullDisks(nodes []string) error {
 	}
 	r := d.run("doctor", "--json")
 	err := json.Unmarshal([]byte(r.stdout), &report)
-	if d.foundedBefore(released.V050) { // such a cluster is advised to switch its draw algorithm
-		report.Findings = slices.DeleteFunc(report.Findings, func(f finding) bool { return f.Check == "draws" })
-	}
 	var want []finding
 	for _, node := range nodes {
 		want = append(want, finding{"disk of " + node})

@@ -47,7 +47,7 @@ func (c *operationCounter) add(wallet, key string) {
 	}
 }
 
-// brand is an operator-only token, as "cluster token --json" prints it.
+// brand is an operator-only token, as "cluster issue-token --json" prints it.
 type brand struct {
 	Token  string
 	Number uint64
@@ -86,7 +86,7 @@ var dayBrands = []string{"acme", "rival"}
 
 func (d *day) issueBrandTokens() {
 	for i, operator := range dayBrands {
-		d.ask(&d.brands[i], "cluster", "token", operator, "--role", "operator")
+		d.ask(&d.brands[i], "cluster", d.issueToken(), operator, "--role", "operator")
 	}
 	if d.done.has("area-brands") {
 		d.issueAddedBrandToken()

@@ -42,7 +42,7 @@ func (d *day) checkAddedBrand() {
 // runs only on a restored cluster.
 func (d *day) checkAddedBrandIsEnforced() {
 	nodes := d.reach(d.voters...)
-	nova := nodes.Operator(d.ok(d.run("cluster", "token", "nova", "--role", "operator")))
+	nova := nodes.Operator(d.ok(d.run("cluster", "issue-token", "nova", "--role", "operator")))
 	opened, err := nova.OpenWallet(d.ctx, &edgereelv1.OpenWalletRequest{Player: "first", Currency: "GBP", HomeRegion: d.accounts[0].region})
 	d.must(err)
 	id := opened.GetWallet().GetWallet()

@@ -11,6 +11,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/testkit/released"
 )
 
 // revokeInitialToken revokes the all-powerful token that "cluster init" issued to the
@@ -80,10 +81,39 @@ func (d *day) rotateKeys() {
 	}
 }
 
-// rollingUpgrade runs "cluster upgrade" and acts as the hosts' service manager.
-func (d *day) rollingUpgrade() {
+// upgradeNodes takes the cluster to this build, and activates it.
+func (d *day) upgradeNodes() {
 	d.expectVersion(d.script.from.Version)
 	d.bin = os.Getenv(dayNewBinaryEnv)
+	if d.script.from == released.Latest() {
+		d.rollingUpgrade()
+	} else {
+		d.stopUpgradeStart()
+	}
+	if d.foundedOnV020() { // the staff get their tokens later
+		d.ok(d.run("cluster", "activate", "--approvals", "by-name"))
+	} else {
+		d.ok(d.run("cluster", "activate"))
+	}
+	d.expectVersion(programRelease)
+}
+
+// stopUpgradeStart is the upgrade of a cluster that is too old to roll. Its players must wait.
+func (d *day) stopUpgradeStart() {
+	d.stopPlayers()
+	d.refused(d.run("cluster", "upgrade", "--to", programRelease, "--restart", "false"), "older-clusters.md")
+	for _, node := range d.members() {
+		d.stopNode(node, syscall.SIGTERM)
+	}
+	for _, node := range d.members() {
+		d.startNode(node)
+	}
+	d.awaitHealthy()
+	d.startPlayers()
+}
+
+// rollingUpgrade runs "cluster upgrade" and acts as the hosts' service manager.
+func (d *day) rollingUpgrade() {
 	// The restart command creates a file and returns when the test has removed it.
 	const restart = `touch "restart.$NODE"; while [ -e "restart.$NODE" ]; do sleep 0.1; done`
 	upgrade := launch(d.t, d.command("cluster", "upgrade", "--to", programRelease, "--pause", "2s", "--restart", restart, "--cluster", d.file.Path), syscall.SIGKILL)
@@ -105,16 +135,7 @@ func (d *day) rollingUpgrade() {
 		d.must(os.Remove(requests[0]))
 	}
 	succeeds(d.t, upgrade)
-	if d.foundedOnV020() {
-		d.checkPoliciesNeedActivation()
-	}
 	d.expectAudit("sre: Hold")
-	if d.foundedOnV020() { // the staff get their tokens later
-		d.ok(d.run("cluster", "activate", "--approvals", "by-name"))
-	} else {
-		d.ok(d.run("cluster", "activate"))
-	}
-	d.expectVersion(programRelease)
 }
 
 func (d *day) expectVersion(want string) {
@@ -144,7 +165,7 @@ func (d *day) releaseGame() {
 // loginStudio gives the studio a current token, and returns the value for its --cluster flag.
 func (d *day) loginStudio() string {
 	name := fmt.Sprint("studio-", len(d.done))
-	d.ok(d.runAny("cluster", "login", d.ok(d.run("cluster", "token", "developer", "--studio", "edgereel", "--role", "studio", "--login")), "--name", name))
+	d.ok(d.runAny("cluster", "login", d.ok(d.run("cluster", "issue-token", "developer", "--studio", "edgereel", "--role", "studio", "--login")), "--name", name))
 	return name
 }
 

@@ -50,8 +50,14 @@ func foundDayCluster(t *testing.T, script dayScript) *day {
 
 func (d *day) foundedOnV020() bool { return d.script.from == released.V020 }
 
-func (d *day) foundedBefore(r released.Release) bool {
-	return d.script.acts.has("upgrade") && d.script.from.Before(r)
+func (d *day) runsV020() bool { return d.foundedOnV020() && d.bin != os.Getenv(dayNewBinaryEnv) }
+
+// issueToken returns the name of that command in the binary that the cluster runs.
+func (d *day) issueToken() string {
+	if d.runsV020() {
+		return "token"
+	}
+	return "issue-token"
 }
 
 // writePlan plans a cluster of d.voters on new addresses.
@@ -99,10 +105,10 @@ func (d *day) startVoters() {
 		d.awaitVoters(d.voters...)
 	}
 	d.initialToken = d.readFile().OperatorToken
-	d.ok(d.run("cluster", "token", "sre", "--role", "admin,auditor", "--into", filepath.Join(d.dir, "cluster.json")))
+	d.ok(d.run("cluster", d.issueToken(), "sre", "--role", "admin,auditor", "--into", filepath.Join(d.dir, "cluster.json")))
 	actor := "admin:acme"
-	if d.restores == 0 && d.foundedBefore(released.V040) {
-		actor = "acme" // earlier releases record an administrator without the prefix
+	if d.runsV020() {
+		actor = "acme" // that release records an administrator without the prefix
 	}
 	d.expectAudit(actor + ": token issued")
 	d.login()

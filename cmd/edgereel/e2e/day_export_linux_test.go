@@ -23,7 +23,7 @@ func (d *day) reconcileExport() {
 	path := filepath.Join(d.t.TempDir(), "export.csv")
 	write(d.t, path, text.Bytes())
 	compareAs := func(roles string, wantCode int) (report reconcile.Report) {
-		login, dir := d.ok(d.run("cluster", "token", "accountant", "--operator", daySeamlessOperator, "--role", roles, "--login")), d.t.TempDir()
+		login, dir := d.ok(d.run("cluster", "issue-token", "accountant", "--operator", daySeamlessOperator, "--role", roles, "--login")), d.t.TempDir()
 		d.ok(d.runAny("cluster", "login", login, "--out", dir))
 		r := d.runAny("operator", "reconcile", path, "--from", "24h ago", "--json", "--cluster", filepath.Join(dir, "cluster.json"))
 		if err := json.Unmarshal([]byte(r.stdout), &report); err != nil || r.code != wantCode || report.Rows != len(entries) {

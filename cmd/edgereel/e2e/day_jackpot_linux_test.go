@@ -44,7 +44,7 @@ func (d *day) offerJackpots() {
 	}
 	d.winJackpots()
 
-	for person, token := range map[string]string{"sre": d.file.OperatorToken, "treasurer": d.ok(d.run("cluster", "token", "treasurer", "--role", "admin"))} {
+	for person, token := range map[string]string{"sre": d.file.OperatorToken, "treasurer": d.ok(d.run("cluster", "issue-token", "treasurer", "--role", "admin"))} {
 		_, err := d.admin.Operator(token).AdjustJackpot(d.ctx, &edgereelv1.AdjustJackpotRequest{Person: person, Reason: "launch", Adjustment: &edgereelv1.JackpotAdjustment{
 			Id: "launch", AmountMinor: dayAdjustmentMinor, To: &edgereelv1.JackpotPotId{Operator: "acme", Pool: "sure", Currency: "EUR", Tier: "mini"},
 		}})

@@ -22,7 +22,7 @@ func (d *day) leaveWinPending() (atMS int64) {
 	d.must(err)
 	for lostAll := true; lostAll; {
 		beforeMinor := c.owed.netMinor.Load()
-		d.must((&dayPlayer{account: c.owed}).playRound(d.ctx, session))
+		d.must((&dayPlayer{account: c.owed}).playRound(d.ctx, session.Play))
 		lostAll = c.owed.netMinor.Load() == beforeMinor-dayStakeMinor
 	}
 	closed, err := session.Close(d.ctx)

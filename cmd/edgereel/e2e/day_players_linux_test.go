@@ -23,6 +23,8 @@ const (
 type dayPlayer struct {
 	account *account
 	client  *client.Player
+	// atV020 is set while the nodes reject the request ids that a client.Session sends.
+	atV020 bool
 
 	rounds        atomic.Int64
 	hurryUntil    atomic.Int64 // the value of rounds at which the player slows down again
@@ -47,7 +49,7 @@ func (d *day) startPlayers() {
 		token, err := d.office.Operator(d.brands[a.brand].Token).IssuePlayerToken(d.ctx,
 			&edgereelv1.IssuePlayerTokenRequest{Player: a.player, Wallet: a.wallet, TtlSeconds: 3600, CasinoToken: a.casinoToken})
 		d.must(err)
-		p := &dayPlayer{account: a, client: clients[len(d.players)/2%2].Player(token.GetToken(), a.wallet)}
+		p := &dayPlayer{account: a, atV020: d.runsV020(), client: clients[len(d.players)/2%2].Player(token.GetToken(), a.wallet)}
 		d.players, a.playing = append(d.players, p), true
 		players.Go(func() {
 			for playing.Err() == nil {
@@ -69,8 +71,15 @@ func (p *dayPlayer) playSession(ctx, playing context.Context) error {
 	if err != nil {
 		return err
 	}
+	play, step := session.Play, uint64(0)
+	if p.atV020 {
+		play = func(ctx context.Context, bet client.Bet) (*edgereelv1.PlayResponse, error) {
+			step++
+			return p.client.Play(ctx, &edgereelv1.PlayRequest{Session: session.ID(), Step: step, Mode: bet.Mode, StakeMinor: bet.StakeMinor, Action: bet.Action})
+		}
+	}
 	for round := 0; round < dayRoundsPerSession && p.pause(playing); round++ {
-		if err := p.playRound(ctx, session); err != nil {
+		if err := p.playRound(ctx, play); err != nil {
 			return err
 		}
 	}
@@ -89,11 +98,11 @@ func (p *dayPlayer) pause(playing context.Context) bool {
 	return playing.Err() == nil
 }
 
-func (p *dayPlayer) playRound(ctx context.Context, session *client.Session) error {
+func (p *dayPlayer) playRound(ctx context.Context, play func(context.Context, client.Bet) (*edgereelv1.PlayResponse, error)) error {
 	p.account.netMinor.Add(-dayStakeMinor)
 	for bet := (client.Bet{Mode: "base", StakeMinor: dayStakeMinor, Action: 1}); ; bet = (client.Bet{Action: 1}) {
 		began := time.Now()
-		step, err := session.Play(ctx, bet)
+		step, err := play(ctx, bet)
 		if err != nil {
 			return err
 		}

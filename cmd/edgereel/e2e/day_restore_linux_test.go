@@ -126,7 +126,7 @@ func (d *day) checkRestored(last *disaster, accounts []*account) {
 
 	session, err := d.sit(last.inBonus)
 	d.must(err)
-	d.must((&dayPlayer{account: &account{}}).playRound(d.ctx, session)) // the next restore forgets this round
+	d.must((&dayPlayer{account: &account{}}).playRound(d.ctx, session.Play)) // the next restore forgets this round
 	var v verdict
 	if d.ask(&v, "ledger", "verify", "--module", releaseFile(d.t, newVersion, ".wasm")); !v.OK || len(v.Shards) != d.shards {
 		d.t.Errorf("%s: ledger verify reports %+v", d.act, v)

@@ -102,7 +102,7 @@ func (d *day) setSeamlessBrand(req *edgereelv1.SetBrandRequest) {
 
 func (d *day) issueSeamlessTokens() {
 	b := &d.brands[daySeamlessBrand]
-	d.ask(b, "cluster", "token", daySeamlessOperator, "--role", "operator")
+	d.ask(b, "cluster", "issue-token", daySeamlessOperator, "--role", "operator")
 	b.clerk, b.approver = d.hire(daySeamlessOperator, "clerk"), d.hire(daySeamlessOperator, "approver")
 }
 

@@ -124,10 +124,3 @@ func (d *day) checkUnsignedStaff() {
 		d.t.Fatalf("%s: lifting a freeze without a signature returned %v", d.act, err)
 	}
 }
-
-// checkPoliciesNeedActivation runs while a rollback to v0.2.0 is still possible.
-func (d *day) checkPoliciesNeedActivation() {
-	if r := d.run("operator", "access", "acme", "--networks", "127.0.0.1"); r.code != 1 || !strings.Contains(r.stderr, "not_activated") {
-		d.t.Fatalf("setting a policy before the activation exited with code %d: %s", r.code, r.stderr)
-	}
-}

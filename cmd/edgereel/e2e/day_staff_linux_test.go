@@ -16,7 +16,7 @@ func (d *day) hireStaff() {
 	for _, operator := range dayBrands {
 		d.ok(d.run("operator", "set", operator, "--second-approver", "true", "--reason", "payout policy"))
 	}
-	d.expectAudit("sre: SetOperator")
+	d.expectAudit("sre: SetBrand")
 	if d.foundedOnV020() { // later releases have the policy in their plan
 		d.ok(d.run("cluster", "approvals", "by-token", "--reason", "all staff have tokens"))
 		d.expectAudit("sre: approvals changed")
@@ -36,7 +36,7 @@ func (d *day) hireAndRevoke(name string) {
 }
 
 func (d *day) hire(operator, name string) string {
-	return d.ok(d.run("cluster", "token", name, "--operator", operator, "--role", "operator"))
+	return d.ok(d.run("cluster", "issue-token", name, "--operator", operator, "--role", "operator"))
 }
 
 func (d *day) issueStaffTokens() {
@@ -48,10 +48,10 @@ func (d *day) issueStaffTokens() {
 
 // hireAgent has a brand's own administrator issue a token for support and promotions.
 func (d *day) hireAgent(operator string) string {
-	lead, dir := d.ok(d.run("cluster", "token", "lead", "--operator", operator, "--role", "support,promotions,staff-tokens", "--login")), d.t.TempDir()
+	lead, dir := d.ok(d.run("cluster", "issue-token", "lead", "--operator", operator, "--role", "support,promotions,staff-tokens", "--login")), d.t.TempDir()
 	d.ok(d.runAny("cluster", "login", lead, "--out", dir))
 	d.expectAudit(operator + "/lead: token issued")
-	return d.ok(d.runAny("cluster", "token", "agent", "--operator", operator, "--role", "support,promotions", "--cluster", filepath.Join(dir, "cluster.json")))
+	return d.ok(d.runAny("cluster", "issue-token", "agent", "--operator", operator, "--role", "support,promotions", "--cluster", filepath.Join(dir, "cluster.json")))
 }
 
 func (d *day) support(a *account) *client.Operator { return d.office.Operator(d.brands[a.brand].agent) }

@@ -22,8 +22,8 @@ func TestCommands_FindVotersThatTheClusterFileLacks(t *testing.T) {
 	wantOutput(t, order, "The cluster is ready", "eu-1", "us-1", "ap-1", "eu-2", "ap-2")
 
 	// The command must find a voter that has the wallet's shard.
-	if r := h.runAt("eu-2", "ledger", "round", "0cb30b8a8b7d663d33639ba1b41011ae-41"); r.code != 10 || !strings.Contains(r.stderr, "shard 1 has no round") {
-		t.Errorf("ledger round: exit code %d\n%s%s", r.code, r.stdout, r.stderr)
+	if r := h.runAt("eu-2", "ledger", "export-round", "0cb30b8a8b7d663d33639ba1b41011ae-41"); r.code != 10 || !strings.Contains(r.stderr, "shard 1 has no round") {
+		t.Errorf("ledger export-round: exit code %d\n%s%s", r.code, r.stdout, r.stderr)
 	}
 
 	wantOutput(t, h.ok(h.runAt("eu-2", "cluster", "decommission", "ap-1", "--dry-run")), "ap-1 would leave shard 12; its voters are ")

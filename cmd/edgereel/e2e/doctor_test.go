@@ -46,7 +46,7 @@ func TestLong_Doctor(t *testing.T) {
 	}
 	token := func(flags ...string) func(*hosts) {
 		return func(h *hosts) {
-			h.ok(h.run(append([]string{"cluster", "token", "ann", "--into", "prod/cluster.json"}, flags...)...))
+			h.ok(h.run(append([]string{"cluster", "issue-token", "ann", "--into", "prod/cluster.json"}, flags...)...))
 		}
 	}
 	for _, c := range []struct {
@@ -77,7 +77,7 @@ func TestLong_Doctor(t *testing.T) {
 		{"token ended", "^cluster file.*token_expired", token("--role", "auditor", "--all-brands", "--for", "1s")},
 		{"token's role", "^cluster file.*wrong_role", token("--role", "studio", "--all-studios")},
 		{"token revoked", "^cluster file.*token_revoked", func(h *hosts) {
-			h.ok(h.runAny("cluster", "login", h.ok(h.run("cluster", "token", "bob", "--role", "admin", "--login"))))
+			h.ok(h.runAny("cluster", "login", h.ok(h.run("cluster", "issue-token", "bob", "--role", "admin", "--login"))))
 			h.ok(h.runAny("cluster", "revoke", "holder", "acme", "--tenant", "cluster"))
 		}},
 		{"other authority", "^cluster file.*not signed by the CA", func(h *hosts) {

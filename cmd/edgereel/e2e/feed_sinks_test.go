@@ -83,11 +83,11 @@ func newFeedSinks(h *hosts, databaseURL string, webhookKinds ...string) *feedSin
 
 // configure writes the service's settings for the current cluster, and issues its token.
 func (s *feedSinks) configure(tokenFlags ...string) {
-	hasFlag := strings.Contains(s.runAny("cluster", "token", "--help").stdout, "--all-brands") // releases up to v0.8.0 lack it
+	hasFlag := strings.Contains(s.runAny("cluster", "issue-token", "--help").stdout, "--all-brands") // releases up to v0.8.0 lack it
 	if hasFlag && !slices.Contains(tokenFlags, "--operator") {
 		tokenFlags = append(tokenFlags, "--all-brands")
 	}
-	token := s.ok(s.run(append([]string{"cluster", "token", "analytics", "--role", "auditor"}, tokenFlags...)...))
+	token := s.ok(s.run(append([]string{"cluster", "issue-token", "analytics", "--role", "auditor"}, tokenFlags...)...))
 	s.must(os.WriteFile(filepath.Join(s.home, "analytics.token"), []byte(token), 0o600))
 	s.must(os.WriteFile(filepath.Join(s.home, "analytics.yaml"), fmt.Appendf(nil, `
 cluster: %q

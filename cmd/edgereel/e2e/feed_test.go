@@ -153,7 +153,7 @@ func (s *feedSinks) followAsSigningOperator() {
 	s.tool("openssl", "genpkey", "-algorithm", "ed25519", "-out", "signing.pem")
 	s.tool("openssl", "pkey", "-in", "signing.pem", "-pubout", "-out", "signing.pub.pem")
 	file := s.readFile()
-	file.OperatorToken = s.ok(s.run("cluster", "token", "acme", "--role", "operator"))
+	file.OperatorToken = s.ok(s.run("cluster", "issue-token", "acme", "--role", "operator"))
 	s.ok(s.run("operator", "access", "acme", "--add-key", "signing.pub.pem", "--require-signatures", "true"))
 	s.must(clusterfile.Write(file.Path, file))
 	poll.Until(s.t, "an unsigned request is served", time.Minute, func() bool {

@@ -147,6 +147,6 @@ func (h *hosts) playAt(nodes []string) *playing {
 // playBeside has another operator's players open sessions and leave them open.
 func (h *hosts) playBeside() {
 	h.t.Helper()
-	h.ok(h.runAny("cluster", "login", h.ok(h.run("cluster", "token", "rival", "--role", "operator", "--login"))))
+	h.ok(h.runAny("cluster", "login", h.ok(h.run("cluster", "issue-token", "rival", "--role", "operator", "--login"))))
 	h.ok(h.runAny("play", "--game", "comet-spins", "--rounds", "70", "--players", "7", "--keep-sessions"))
 }

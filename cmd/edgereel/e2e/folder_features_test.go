@@ -23,8 +23,8 @@ var featureCalls = []question{
 	{call: "BrandService/SetBrand", body: `{"operator":"nova","create":true,"profile_name":"GB","time_zone":"Asia/Tokyo","frame_origins":["https://nova.example"],"abandoned_after_ms":86400000,"reason":"contract"}`},
 	{call: "BrandService/SetBrand", body: `{"operator":"nova","catalogue":{"bets":[{"currency":"GBP","levels_minor":[20,100],"default_minor":100}],"games":[{"game":"harbor-lines","modes":["base"]}]},"reason":"games"}`},
 	{call: "AccessService/UpdateAccess", body: `{"operator":"nova","networks":["127.0.0.0/8"],"person":"ann","reason":"office"}`},
-	{run: "cluster token nova --role operator --json", keep: map[string]string{"nova": "prints.token"}},
-	{run: "cluster token kim --operator nova --role auditor"},
+	{run: "cluster issue-token nova --role operator --json", keep: map[string]string{"nova": "prints.token"}},
+	{run: "cluster issue-token kim --operator nova --role auditor"},
 
 	// The only shard at home in ap-south is an added one.
 	{run: "cluster rebalance --home 3=eu-west --add-shards ap-south=1 --pause 1ms --yes"},
@@ -55,7 +55,7 @@ var featureCalls = []question{
 	{call: "OperatorService/OpenWallet", body: `{"player":"gus","currency":"GOLD","home_region":"eu-west"}`, keep: map[string]string{"corrected": "answer.wallet.wallet"}},
 	{call: "OperatorService/Correct", body: `{"wallet":"$corrected","transaction_id":"fix-1","amount_minor":12345,"currency":"GOLD","approver":"ben","reason":"lost win"}`},
 	{call: "ProtectionService/SetLimits", body: `{"wallet":"$corrected","key":"limits-2","currency":"GOLD","stake_cap_minor":200,"reality_check_interval_ms":300000,"reason":"request"}`},
-	{run: "cluster token sam --operator nova --role support"},
+	{run: "cluster issue-token sam --operator nova --role support"},
 	{call: "OperatorService/OpenWallet", as: "nova", body: `{"player":"vera","currency":"GBP","home_region":"eu-west"}`, keep: map[string]string{"erased": "answer.wallet.wallet"}},
 	{call: "ProtectionService/ErasePlayer", as: "nova", body: `{"player":"vera","approver":"ben"}`},
 
@@ -67,7 +67,7 @@ var featureCalls = []question{
 	// A seamless brand, which leaveWinInOutbox continues with.
 	{call: "BrandService/SetBrand", body: `{"operator":"demo-seamless","create":true,"seamless":true,"jurisdiction":"demo","reason":"contract"}`},
 	{call: "BrandService/SetBrand", body: `{"operator":"demo-seamless","currencies":[{"currency":"BTC","exponent":8,"min_stake_minor":10,"max_stake_minor":50000}],"frame_origins":["*"],"reason":"aggregator"}`},
-	{run: "cluster token demo-seamless --role operator --json", keep: map[string]string{"casino": "prints.token"}},
+	{run: "cluster issue-token demo-seamless --role operator --json", keep: map[string]string{"casino": "prints.token"}},
 	{call: "OperatorService/OpenWallet", as: "casino", body: `{"player":"demo-eu","currency":"EUR","home_region":"eu-west"}`, keep: map[string]string{"seamless": "answer.wallet.wallet"}},
 
 	// A brand with a pin, a named tier, an adjusted pot and a ceiling for grants, which winJackpots continues with.
@@ -76,7 +76,7 @@ var featureCalls = []question{
 	{call: "BrandService/AdjustJackpot", body: `{"adjustment":` + potTopUp + `,"person":"ann","reason":"launch"}`},
 	{call: "BrandService/AdjustJackpot", body: `{"adjustment":` + potTopUp + `,"person":"ben","reason":"launch"}`},
 	{call: "AccessService/UpdateAccess", body: `{"operator":"luna","unsigned_grants":[{"currency":"EUR","daily_stakes_minor":5000}],"person":"ann","reason":"staff"}`},
-	{run: "cluster token luna --role operator --json", keep: map[string]string{"luna": "prints.token"}},
+	{run: "cluster issue-token luna --role operator --json", keep: map[string]string{"luna": "prints.token"}},
 	{call: "OperatorService/OpenWallet", as: "luna", body: `{"player":"lucy","currency":"EUR","home_region":"eu-west"}`, keep: map[string]string{"lucky": "answer.wallet.wallet"}},
 	{call: "OperatorService/Deposit", as: "luna", body: `{"wallet":"$lucky","transaction_id":"in-4","amount_minor":200000,"currency":"EUR"}`},
 

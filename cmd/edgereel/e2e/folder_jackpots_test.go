@@ -57,7 +57,7 @@ func winJackpots(h *hosts, s *script) (proof []byte) {
 	_, err := session.Close(h.t.Context())
 	h.must(err)
 	h.awaitCheckpoints()
-	return []byte(h.ok(h.run("ledger", "round", won["capped"], "--proof")))
+	return []byte(h.ok(h.run("ledger", "export-round", won["capped"], "--proof")))
 }
 
 // expectJackpots checks that the ledger verifies with the claims that winJackpots left in a release's

@@ -33,7 +33,7 @@ func writeProofs(h *hosts, round string) {
 	dir := filepath.Join(h.dir, auditorDir)
 	h.awaitCheckpoints()
 	h.ok(h.run("ledger", "watch", dir))
-	write(h.t, filepath.Join(dir, "proof.json"), []byte(h.ok(h.run("ledger", "round", round, "--proof"))))
+	write(h.t, filepath.Join(dir, "proof.json"), []byte(h.ok(h.run("ledger", "export-round", round, "--proof"))))
 	write(h.t, filepath.Join(dir, "game.wasm"), readFile(h.t, filepath.Join(released.Latest().Source(h.t), "games", "harbor-lines", "harbor-lines.wasm")))
 }
 
@@ -71,7 +71,7 @@ func (h *hosts) expectProofs(stored, status string) {
 
 	for _, proof := range proofs {
 		round := released.Read[struct{ Round string }](h.t, proof).Round
-		write(h.t, proof, []byte(h.ok(h.run("ledger", "round", round, "--proof"))))
+		write(h.t, proof, []byte(h.ok(h.run("ledger", "export-round", round, "--proof"))))
 		h.ok(h.runAny(verifyProof(dir, proof)...))
 	}
 }

@@ -82,7 +82,7 @@ func (s *script) signIn(who string) {
 			s.askSignedIn(q)
 		}
 	default:
-		s.askAndKeep(question{run: "cluster token " + who + " --role operator --json", keep: map[string]string{who: "prints.token"}})
+		s.askAndKeep(question{run: "cluster issue-token " + who + " --role operator --json", keep: map[string]string{who: "prints.token"}})
 	}
 }
 

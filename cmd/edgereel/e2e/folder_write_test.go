@@ -62,7 +62,7 @@ func TestWriteFolder(t *testing.T) {
 	h := &hosts{cluster: c}
 	h.ok(c.run("cluster", "rotate", "seeds"))
 	var issued struct{ Token string }
-	c.ask(&issued, "cluster", "token", "former", "--role", "admin,auditor", "--for", "87600h")
+	c.ask(&issued, "cluster", "issue-token", "former", "--role", "admin,auditor", "--for", "87600h")
 	h.ok(c.run("cluster", "revoke", "holder", "former"))
 	k.RevokedToken = issued.Token
 

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/trust/provision"
 	"github.com/edgereel/edgereel/testkit/poll"
@@ -115,6 +116,29 @@ func (h *hosts) start(node string) {
 }
 
 func (h *hosts) end(node string) { h.hand[node].end(h.t, syscall.SIGTERM) }
+
+// runAt runs a command with a cluster file that lists only one node.
+func (h *hosts) runAt(node string, args ...string) result {
+	h.t.Helper()
+	file, path := h.readFile(), filepath.Join(h.dir, node+".json")
+	file.Nodes = []clusterfile.Node{{Node: node, Region: regionOf(node), API: h.address(node)}}
+	h.must(clusterfile.Write(path, file))
+	return h.runAny(append(args, "--cluster", path)...)
+}
+
+// stopUpgradeStart takes the founders to this build, as a cluster older than v0.8.0 must.
+func (h *hosts) stopUpgradeStart() {
+	h.t.Helper()
+	for _, node := range founders {
+		h.end(node)
+	}
+	h.bin = program(h.t)
+	for _, node := range founders {
+		h.start(node)
+	}
+	h.awaitEverywhere("node started")
+	h.awaitVoters(founders...)
+}
 
 func (h *hosts) awaitLog(node, words string) {
 	h.t.Helper()

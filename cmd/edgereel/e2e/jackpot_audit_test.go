@@ -43,7 +43,7 @@ func TestLong_PagesJackpotAudit(t *testing.T) {
 		}
 	}
 	says("first", "ledger", "watch", "checkpoints")
-	says(`"mini" paid`, "ledger", "round", round)
+	says(`"mini" paid`, "ledger", "export-round", round)
 	says("the hit follows from the seeds", "round", "verify", "--round", round, "--keys", "checkpoints/keys")
 	says("The round is the same", "studio", "replay", "--round", round)
 	says("taken as given: the counters", "ledger", "verify", "--shard", "1")

@@ -19,7 +19,6 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/testkit/poll"
-	"github.com/edgereel/edgereel/testkit/released"
 	"github.com/edgereel/edgereel/testkit/tier"
 )
 
@@ -84,36 +83,6 @@ func tryTable(t *testing.T, sizeMiB int) map[string]int {
 	return x.peakMiB
 }
 
-// A cluster accepts a table of format 2 only once all its voters can play it.
-func TestLong_UpgradeEnablesLargeTables(t *testing.T) {
-	tier.Long(t)
-	h := startHostsOf(t, released.V030.Program(t), tableSettings)
-	h.bin = program(t)
-	x := newTableTrial(h, 10)
-	for i, node := range founders {
-		want := "older_nodes"
-		if i == 0 {
-			want = "newer format"
-		}
-		if r := x.runAny(x.pushArgs(founders[0])...); r.code == 0 || !strings.Contains(r.stderr, want) {
-			t.Fatalf("a push with %d upgraded voters: %+v", i, r)
-		}
-		h.end(node)
-		h.start(node)
-		h.awaitLog(node, "node started")
-		h.awaitVoters(founders...)
-	}
-	args := x.pushArgs(founders[0])
-	h.ok(x.runAny(args...))
-
-	// A studio can still use its old binary.
-	content, err := filepath.Abs("../../../gamelogic/table/testdata/publication")
-	h.must(err)
-	h.bin = released.V030.Program(t)
-	h.ok(x.runAny("studio", "import", "stake-engine", content, "--id", "big", "--version", "2.0.0"))
-	h.ok(x.runAny(args...))
-}
-
 // newTableTrial imports big.table. Its books are random text, which comes through a pipe.
 func newTableTrial(h *hosts, sizeMiB int) *tableTrial {
 	x, books, dir := &tableTrial{hosts: h, peakMiB: map[string]int{}}, sizeMiB<<20/bookBytes, h.t.TempDir()
@@ -158,7 +127,7 @@ func (x *tableTrial) pushArgs(node string) []string {
 	x.file = x.readFile()
 	file, path := *x.file, filepath.Join(x.dir, "studio.json")
 	file.Nodes = append(file.Nodes[:0:0], x.node(node))
-	file.OperatorToken, file.StudioToken = "", x.ok(x.run("cluster", "token", "ann", "--role", "studio", "--studio", "reels"))
+	file.OperatorToken, file.StudioToken = "", x.ok(x.run("cluster", "issue-token", "ann", "--role", "studio", "--studio", "reels"))
 	content, err := json.Marshal(file)
 	x.must(errors.Join(err, os.WriteFile(path, content, 0o600)))
 	return []string{"studio", "push", "big.table", "--par", "big.par.json", "--key", "reels.key", "--studio", "reels", "--person", "ann", "--cluster", path}

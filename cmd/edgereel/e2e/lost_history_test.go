@@ -10,7 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/testkit/poll"
 	"github.com/edgereel/edgereel/testkit/released"
 	"github.com/edgereel/edgereel/testkit/tier"
@@ -20,7 +19,6 @@ import (
 // replaced, and the segment is written off. Finally, a copy turns up.
 func TestLong_LostSegment(t *testing.T) {
 	tier.Long(t)
-	current := program(t)
 	h := startHostsOf(t, released.V020.Program(t), "raft: {snapshot_entries: 50, snapshot_check_ms: 500, trailing_entries: 50}\n")
 	segment := func(node string, shard, firstSeq int) string {
 		return h.path(node, "data", "journal", fmt.Sprintf("%08x", shard), fmt.Sprintf("%020d.seg", firstSeq))
@@ -32,9 +30,7 @@ func TestLong_LostSegment(t *testing.T) {
 		return err == nil
 	})
 	lost := readFile(t, segment("eu-1", shard, 1))
-	h.bin, h.nodes = current, map[string]*client.NodeCaller{}
 	for _, node := range founders {
-		h.nodes[node] = nil // upgrade needs only the names
 		h.must(os.Remove(segment(node, shard, 1)))
 	}
 	await := func(code int, words, command string) {
@@ -46,10 +42,10 @@ func TestLong_LostSegment(t *testing.T) {
 		})
 	}
 
-	h.upgrade(programRelease, current, "1s", false)
+	h.stopUpgradeStart()
+	h.ok(h.run("cluster", "activate", "--approvals", "by-name"))
 	for i, old := range founders {
-		if i == 1 { // the first replacement installs a snapshot in the old format
-			await(0, "", "cluster activate --approvals by-name") // once gossip has dropped the replaced node
+		if i == 1 { // the first replacement may install a snapshot in the old format
 			h.ok(h.run("play", "--game", "harbor-lines", "--rounds", "1500", "--players", "12"))
 		}
 		h.join(regionOf(old)+"-2", "voter", "--replace", old)

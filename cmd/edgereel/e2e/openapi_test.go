@@ -52,7 +52,7 @@ func TestLongOpenAPI_GeneratedClientPlaysARound(t *testing.T) {
 		t.Fatalf("%v in %q", err, out)
 	}
 	recorded := &record.Round{}
-	if c.ask(recorded, "ledger", "round", round); !recorded.Closed || recorded.WinMinor != win || balance != 900+win {
+	if c.ask(recorded, "ledger", "export-round", round); !recorded.Closed || recorded.WinMinor != win || balance != 900+win {
 		t.Errorf("the client printed %q, and the ledger has %+v", out, recorded)
 	}
 }

@@ -20,9 +20,9 @@ func (c *cluster) consoleTokens(t *testing.T, argsByName map[string]string) []st
 	t.Helper()
 	env := []string{"EDGEREEL_TRUSTED_KEYS=" + c.trustedKeys(t, "browser")}
 	for name, args := range argsByName {
-		issued := c.runAny(strings.Fields("cluster token " + args)...)
+		issued := c.runAny(strings.Fields("cluster issue-token " + args)...)
 		if issued.code != 0 {
-			t.Fatalf("cluster token %s: %s", args, issued.stderr)
+			t.Fatalf("cluster issue-token %s: %s", args, issued.stderr)
 		}
 		env = append(env, "EDGEREEL_"+name+"_TOKEN="+strings.TrimSpace(issued.stdout))
 	}
@@ -47,10 +47,10 @@ func TestPages_SupportAgent(t *testing.T) {
 	run(c.dev, "agent.test.js", env...)
 
 	h, dir := &hosts{cluster: c}, t.TempDir()
-	h.ok(c.runAny("cluster", "login", h.ok(c.run("cluster", "token", "lead", "--operator", "demo", "--role", "support,staff-tokens", "--for", "9h", "--login")), "--out", dir))
+	h.ok(c.runAny("cluster", "login", h.ok(c.run("cluster", "issue-token", "lead", "--operator", "demo", "--role", "support,staff-tokens", "--for", "9h", "--login")), "--out", dir))
 	file := filepath.Join(dir, "cluster.json")
 	for life, shortened := range map[string]bool{"8h": false, "10h": true} {
-		r := c.runAny("cluster", "token", "maya", "--operator", "demo", "--role", "support", "--for", life, "--cluster", file)
+		r := c.runAny("cluster", "issue-token", "maya", "--operator", "demo", "--role", "support", "--for", life, "--cluster", file)
 		if r.code != 0 || strings.Contains(r.stderr, "sooner than requested") != shortened {
 			t.Errorf("a token for %s: exit code %d: %s", life, r.code, r.stderr)
 		}

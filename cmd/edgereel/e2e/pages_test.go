@@ -95,7 +95,7 @@ func pages(t *testing.T, rounds string) {
 	c := startCluster(t, t.TempDir())
 	c.awaitActivation()
 	c.ask(new(any), "play", "--game", "lantern-ways", "--players", "3", "--stake", "10", "--rounds", rounds)
-	auditor := c.runAny("cluster", "token", "ann", "--role", "auditor", "--all-brands", "--config", filepath.Join(c.dir, "nodes", "eu-west-1", "node.yaml"))
+	auditor := c.runAny("cluster", "issue-token", "ann", "--role", "auditor", "--all-brands", "--config", filepath.Join(c.dir, "nodes", "eu-west-1", "node.yaml"))
 	env := []string{"EDGEREEL_TRUSTED_KEYS=" + c.trustedKeys(t, "browser"), "EDGEREEL_AUDITOR_TOKEN=" + strings.TrimSpace(auditor.stdout), "EDGEREEL_ROUNDS=" + rounds}
 	for _, file := range []string{"play.test.js", "console.test.js", "language.test.js"} {
 		run(c.dev, file, env...)

@@ -4,9 +4,9 @@ package e2e
 
 import "strings"
 
-// questionsV010 are calls that v0.1.0 supports. After adding one, record every
-// release again; see released.Release.Recording.
-var questionsV010 = []question{
+// releasedQuestions are calls that the latest release supports, in the order in which they are made.
+// After adding one, record that release again; see released.Release.Recording.
+var releasedQuestions = []question{
 	// A player's money, as in the operators' guide.
 	{call: "OperatorService/OpenWallet", body: `{"player":"anna","currency":"EUR","home_region":"eu-west"}`, keep: map[string]string{"wallet": "answer.wallet.wallet"}},
 	{call: "OperatorService/OpenWallet", body: `{"player":"anna","currency":"EUR","home_region":"eu-west"}`},
@@ -39,7 +39,7 @@ var questionsV010 = []question{
 	{call: "PlayerService/LookUpStep", as: "player", body: `{"wallet":"$wallet","session":"$session","step":70}`},
 	{run: "wallet show $wallet --json"},
 	{run: "wallet show $wallet --stale"},
-	{run: "ledger round $round --json"},
+	{run: "ledger export-round $round --json"},
 	{call: "OperatorService/ResolveRound", body: `{"wallet":"$wallet","session":"$session","round":"$round","approver":"ann","resolution":"RESOLUTION_REFUND","reason":"test"}`},
 	{call: "PlayerService/OpenSession", as: "player", body: `{"wallet":"$wallet","game":"harbor-lines","key":"sit-2","client_seed":"luck"}`, keep: map[string]string{"session": "answer.session.session"}},
 	{call: "PlayerService/Play", as: "player", body: `{"wallet":"$wallet","session":"$session","step":1,"mode":"base","stake_minor":0}`},
@@ -48,7 +48,7 @@ var questionsV010 = []question{
 	{call: "PlayerService/CloseSession", as: "player", body: `{"wallet":"$wallet","session":"$session"}`},
 	{call: "PlayerService/CloseSession", as: "player", body: `{"wallet":"$wallet","session":"$session"}`},
 	{call: "PlayerService/Play", as: "player", body: `{"wallet":"$wallet","session":"$session","step":2,"mode":"base","stake_minor":10}`},
-	{run: "ledger round $round --json", file: "round.json"},
+	{run: "ledger export-round $round --json", file: "round.json"},
 	{run: "studio replay --module $games/harbor-lines/harbor-lines.wasm --record round.json --json"},
 	{run: "studio replay --module $games/comet-spins/comet-spins.wasm --record round.json --json"},
 
@@ -84,7 +84,7 @@ var questionsV010 = []question{
 	{call: "StudioService/GetRelease", body: `{"game":"no-such","version":"1.0.0"}`},
 	{call: "StudioService/MoveRelease", body: `{"game":"no-such","version":"1.0.0","to":"approved","person":"ben","reason":"test"}`},
 	{run: "studio releases --json"},
-	{run: "studio release no-such@1.0.0 --json"},
+	{run: "studio show no-such@1.0.0 --json"},
 	{run: "studio inspect $release/comet-spins-1.1.0.wasm --json"},
 	{run: "studio try $release/comet-spins-1.1.0.wasm --seed 7 --json"},
 	{run: "studio simulate $release/comet-spins-1.1.0.wasm --mode base --rounds 1000 --seed 7 --json"},
@@ -110,10 +110,7 @@ var questionsV010 = []question{
 	{call: "PlayerService/ListGames", kind: "text/plain", body: `{}`},
 	{call: "PlayerService/NoSuch", body: `{}`},
 	{call: "/", method: "GET"},
-}
 
-// questionsV020 are the calls that v0.2.0 added. They run after questionsV010.
-var questionsV020 = []question{
 	// The back office.
 	{call: "OperatorService/LookUpTransaction", body: `{"wallet":"$wallet","transaction_id":"pay-1"}`},
 	{call: "OperatorService/LookUpTransaction", body: `{"wallet":"$wallet","transaction_id":"never-2"}`},
@@ -155,10 +152,7 @@ var questionsV020 = []question{
 	{call: "TrustService/Revoke", body: `{"holder":"ann","person":"ben","reason":"test"}`},
 	{call: "TrustService/Login", as: "auditor", body: `{}`},
 	{call: "UpgradeService/Hold", body: `{"held":false}`},
-}
 
-// questionsV030 are the calls that v0.3.0 added. They run after questionsV020.
-var questionsV030 = []question{
 	// A brand, its catalogue and its access policy.
 	{call: "BrandService/SetBrand", body: `{"operator":"nova","create":true,"profile_name":"GB","time_zone":"Europe/London","frame_origins":["https://nova.example"],"abandoned_after_ms":86400000,"reality_check_interval_ms":600000,"reason":"test"}`},
 	{call: "BrandService/SetBrand", body: `{"operator":"nova","if_revision":1,"catalogue":{"bets":[{"currency":"GBP","levels_minor":[20,100],"default_minor":100,"max_round_cost_minor":100}],"games":[{"game":"harbor-lines","modes":["base"]}]},"reason":"test"}`},
@@ -166,7 +160,7 @@ var questionsV030 = []question{
 	{call: "BrandService/GetBrand", body: `{"operator":"nova"}`},
 	{call: "BrandService/GetBrand", body: `{"operator":"no-such"}`},
 	{run: "operator catalogue show nova --json"},
-	{run: "cluster token nova --role operator --json", keep: map[string]string{"nova": "prints.token"}},
+	{run: "cluster issue-token nova --role operator --json", keep: map[string]string{"nova": "prints.token"}},
 	{call: "BrandService/ListBrands", as: "nova", body: `{}`},
 	{call: "AccessService/UpdateAccess", body: `{"operator":"nova","networks":["127.0.0.0/8"],"require_signatures":false,"person":"ann","reason":"test"}`},
 	{call: "AccessService/GetAccess", body: `{"operator":"nova"}`},
@@ -232,10 +226,8 @@ var questionsV030 = []question{
 	{call: "StaffService/ApprovePayment", as: "kim", body: `{"wallet":"$third","transaction_id":"out-1","amount_minor":100,"currency":"GBP"}`},
 	{call: "StaffService/ReadAuditLog", body: `{"operator":"nova","limit":2}`},
 	{call: "StaffService/RequireTokenApprovals", body: `{"reason":"test"}`},
-}
 
-// questionsV040 are the calls that v0.4.0 added. They run after questionsV030, so an approval needs a personal token.
-var questionsV040 = []question{
+	// From here on, an approval needs a personal token.
 	// Rules, a player's history, and proofs.
 	{call: "LobbyService/GetRules", as: "nina", body: `{"digest":"2cf24dba5fb0a30e26e83b2ac5b9e29e1b161e5c1fa7425e73043362938b9824","language":"en"}`},
 	{call: "LobbyService/ListPlayerRounds", as: "nina", body: `{"wallet":"$third","game":"harbor-lines"}`},
@@ -245,7 +237,7 @@ var questionsV040 = []question{
 	{call: "AuditService/GetCheckpoint", body: `{"shard":1}`},
 	{run: "ledger watch checkpoints --json"},
 	{run: "play --game harbor-lines --rounds 1 --players 1 --json", keep: map[string]string{"fair": "prints.last_round"}},
-	{run: "ledger round $fair --proof", file: "proof.json"},
+	{run: "ledger export-round $fair --proof", file: "proof.json"},
 	{run: "round verify --module $games/harbor-lines/harbor-lines.wasm --record proof.json --keys checkpoints/keys"},
 	{call: "OperatorService/RevealSeeds", body: `{"reason":"test"}`},
 
@@ -268,7 +260,7 @@ var questionsV040 = []question{
 
 	// A seamless brand. The stored data of a release has its rounds and an outbox item.
 	{call: "BrandService/SetBrand", body: `{"operator":"demo-seamless","create":true,"seamless":true,"jurisdiction":"demo","reason":"test"}`},
-	{run: "cluster token demo-seamless --role operator --json", keep: map[string]string{"casino": "prints.token"}},
+	{run: "cluster issue-token demo-seamless --role operator --json", keep: map[string]string{"casino": "prints.token"}},
 	{call: "LaunchService/Launch", as: "casino", body: `{"player":"sara","currency":"EUR","game":"harbor-lines","mode":"real","casino_token":"session-1","home_region":"eu-west","cashier_url":"https://casino.example/cashier"}`},
 	{call: "OperatorService/OpenWallet", as: "casino", body: `{"player":"sara","currency":"EUR","home_region":"eu-west"}`, keep: map[string]string{"fifth": "answer.wallet.wallet"}},
 	{call: "OperatorService/IssuePlayerToken", as: "casino", body: `{"player":"sara","wallet":"$fifth","casino_token":"session-2","ttl_seconds":3600}`},
@@ -297,10 +289,7 @@ var questionsV040 = []question{
 	{run: "cluster throttled --json"},
 	{call: "ClusterService/Status", body: `{}`, keep: map[string]string{"cluster": "answer.cluster"}},
 	{run: "backup declare $cluster --as takeover --target $data/dev-backup --identity $data/keys/backup-key.txt --yes --json"},
-}
 
-// questionsV050 are the calls that v0.5.0 added.
-var questionsV050 = []question{
 	// A pinned release and a jackpot. The stored data of a release has its wins.
 	{call: "BrandService/SetBrand", body: jackpotBrand},
 	{run: "cluster issue-token luna --role operator --json", keep: map[string]string{"luna": "prints.token"}},
@@ -318,10 +307,7 @@ var questionsV050 = []question{
 	{call: "AccessService/UpdateAccess", body: `{"operator":"luna","unsigned_grants":[{"currency":"EUR","daily_stakes_minor":5000}],"person":"ann","reason":"test"}`},
 	{run: "ledger export-round $fair --proof --save-module played.wasm", file: "proof.json"},
 	{run: "round verify --strict --module played.wasm --record proof.json --keys checkpoints/keys"},
-}
 
-// questionsV060 are the calls that v0.6.0 added.
-var questionsV060 = []question{
 	// A tier's display name, and a language file.
 	{call: "BrandService/SetBrand", body: namedTiers},
 	{call: "LobbyService/GetJackpots", as: "james", body: `{"currency":"EUR"}`, until: cappedTierName},
@@ -347,12 +333,7 @@ var questionsV060 = []question{
 	{call: "UpgradeService/Hold", body: `{"draw_algorithm":2}`},
 	{call: "UpgradeService/Hold", body: `{"cap_rule":2}`},
 	{run: "cluster activate --draw-algorithm 2 --cap-rule 2"},
-}
 
-const brandWithoutArea = `{"operator":"vesta","create":true,"jurisdiction":"demo","reason":"test"}`
-
-// questionsV070 are the calls that v0.7.0 added.
-var questionsV070 = []question{
 	// Display names stay unless a request removes them.
 	{call: "BrandService/SetBrand", body: strings.Replace(namedTiers, `"display_name":"`+cappedTierName+`",`, "", 1)},
 	{call: "BrandService/ListJackpots", body: `{"operator":"luna"}`, until: cappedTierName},
@@ -373,11 +354,8 @@ var questionsV070 = []question{
 	{run: "operator create mars --jurisdiction demo --area world --reason test --json"},
 	{run: "cluster issue-token terra --role operator --json", keep: map[string]string{"terra": "prints.token"}},
 	{call: "OperatorService/OpenWallet", as: "terra", body: `{"player":"tess","currency":"EUR"}`},
-	{call: "BrandService/SetBrand", body: brandWithoutArea},
-}
+	{call: "BrandService/SetBrand", body: `{"operator":"vesta","create":true,"jurisdiction":"demo","reason":"test"}`},
 
-// questionsV080 are the calls that v0.8.0 added.
-var questionsV080 = []question{
 	// A link to a round, which can read nothing else.
 	{call: "RoundLinkService/LinkRound", as: "nova", body: `{"round":"$round","language":"en"}`, keep: map[string]string{"link": "answer.url#round"}},
 	{call: "RoundLinkService/GetLinkedRound", as: "link", body: `{}`},

@@ -102,7 +102,7 @@ func TestJoinRecoveredCluster(t *testing.T) {
 	write(t, h.dir+"/ca.new/notes", nil)
 	h.ok(h.runAny("cluster", "certificate", "--config", file, "--authority", "prod/ca", "--new-authority"))
 	h.must(os.Remove(h.dir + "/ca.new/notes")) // the command has left the user's directory alone
-	h.ok(h.runAny("cluster", "token", "acme", "--role", "operator,auditor,admin", "--config", file, "--into", "prod/cluster.json"))
+	h.ok(h.runAny("cluster", "issue-token", "acme", "--role", "operator,auditor,admin", "--config", file, "--into", "prod/cluster.json"))
 	ca, err := os.ReadFile(h.dir + "/ca/ca.pem")
 	h.must(err)
 	h.must(os.WriteFile(h.dir+"/cluster-ca.pem", ca, 0o600))

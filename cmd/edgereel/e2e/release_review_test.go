@@ -13,7 +13,6 @@ import (
 
 	"github.com/edgereel/edgereel/chaos/swap"
 	"github.com/edgereel/edgereel/testkit/poll"
-	"github.com/edgereel/edgereel/testkit/released"
 	"github.com/edgereel/edgereel/testkit/tier"
 )
 
@@ -41,7 +40,7 @@ type reviewed struct {
 
 func (c *cluster) showReviewed() (r reviewed) {
 	c.t.Helper()
-	c.ask(&r, "studio", "release", reviewedRelease)
+	c.ask(&r, "studio", "show", reviewedRelease)
 	return r
 }
 
@@ -101,16 +100,16 @@ func (c *cluster) checkAccepted() {
 	if last := r.History[len(r.History)-1]; r.State != "approved" || last.Accepted != r.Report || last.Reason != reviewReason {
 		c.t.Errorf("the acceptance is not in the history: %+v", r)
 	}
-	if out := c.studio("release", reviewedRelease, "--wait").stdout; !strings.Contains(out, "with a 99.9% confidence interval") {
+	if out := c.studio("show", reviewedRelease, "--wait").stdout; !strings.Contains(out, "with a 99.9% confidence interval") {
 		c.t.Errorf("the release does not show the interval that was reached:\n%s", out)
 	}
 }
 
-// TestLong_PagesReview loses the voter of a running check. A v0.2.0 client waits for the
+// TestLong_PagesReview loses the voter of a running check. A client waits for the
 // verdict, which is then accepted in the console and with the CLI.
 func TestLong_PagesReview(t *testing.T) {
 	tier.Long(t)
-	run, old := pageTests(t), released.V020.Program(t)
+	run := pageTests(t)
 	c := startClusterWith(t, t.TempDir(), append(unprovable("45"), "EDGEREEL_CHECKS_WORKERS=1"))
 	poll.Until(t, "the registry's rules are not active", time.Minute, func() bool {
 		return strings.Contains(c.run("studio", "reject", reviewedRelease, "--person", "ben").stderr, "unknown_version")
@@ -122,10 +121,7 @@ func TestLong_PagesReview(t *testing.T) {
 	}
 	signalPID(t, c.pidOf(lost), syscall.SIGKILL)
 
-	current := c.bin
-	c.bin = old
 	r := c.awaitReview(push)
-	c.bin = current
 	if !slices.ContainsFunc(c.others(lost), func(node string) bool {
 		return strings.Contains(string(readFile(t, c.logFile(node))), `"resumed":true`)
 	}) {

@@ -98,7 +98,7 @@ func (c *cluster) refusedStudio(code string, args ...string) {
 func (c *cluster) show(version string) release {
 	c.t.Helper()
 	var r release
-	c.ask(&r, "studio", "release", releasedGame+"@"+version)
+	c.ask(&r, "studio", "show", releasedGame+"@"+version)
 	return r
 }
 
@@ -306,7 +306,7 @@ func TestRelease(t *testing.T) {
 
 	c.say("back, in every region")
 	began := time.Now()
-	c.studio("rollback", name, "--wait", "--within", "20s", "--person", "ben", "--reason", "complaints")
+	c.studio("rollback", name, "--wait", "--timeout", "20s", "--person", "ben", "--reason", "complaints")
 	t.Logf("rolled back everywhere after %.1f s", time.Since(began).Seconds())
 	if all = digests(t, seats); count(all, live.Module) != len(seats) {
 		t.Errorf("after the rollback they play %v", all)
@@ -342,7 +342,7 @@ func (c *cluster) verifyWithDownloadedModule(s *seat) {
 		c.t.Errorf("without the module: exit code %d\n%s%s", r.code, r.stdout, r.stderr)
 	}
 	write(c.t, module+".partial", []byte("mine"))
-	c.ask(new(any), "ledger", "round", round, "--save-module", module)
+	c.ask(new(any), "ledger", "export-round", round, "--save-module", module)
 	if string(readFile(c.t, module+".partial")) != "mine" {
 		c.t.Error("--save-module has changed another file")
 	}
@@ -460,13 +460,13 @@ func (c *cluster) retireUnplayed() {
 	c.t.Helper()
 	c.studio(c.pushExample()...)
 	var retired release
-	c.ask(&retired, "studio", "retire", "lantern-pick@1.0.0", "--wait", "--within", "20s", "--person", "ben", "--reason", "withdrawn")
+	c.ask(&retired, "studio", "retire", "lantern-pick@1.0.0", "--wait", "--timeout", "20s", "--person", "ben", "--reason", "withdrawn")
 	if retired.State != "retired" || len(retired.Shards) != 0 {
 		c.t.Errorf("%+v", retired)
 	}
 	// A wait that runs out leaves the step recorded.
 	c.studio("approve", "lantern-pick@1.0.0", "--person", "ben", "--reason", "wanted after all")
-	r := c.run("studio", "retire", "lantern-pick@1.0.0", "--wait", "--within", "1ns", "--person", "ben", "--reason", "withdrawn")
+	r := c.run("studio", "retire", "lantern-pick@1.0.0", "--wait", "--timeout", "1ns", "--person", "ben", "--reason", "withdrawn")
 	if r.code != 1 || !strings.Contains(r.stderr, "edgereel: unknown: lantern-pick@1.0.0 is recorded as retired") {
 		c.t.Errorf("exit code %d\n%s", r.code, r.stderr)
 	}

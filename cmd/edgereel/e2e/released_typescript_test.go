@@ -19,17 +19,7 @@ import (
 func TestReleased_TypeScriptClient(t *testing.T) {
 	tier.CI(t)
 	t.Parallel()
-	checkTypeScriptClient(t, released.Latest())
-}
-
-// TestLong_ReleasedTypeScriptClient is TestReleased_TypeScriptClient for the older releases.
-func TestLong_ReleasedTypeScriptClient(t *testing.T) {
-	tier.Long(t)
-	released.Older(t, released.V030, checkTypeScriptClient)
-}
-
-func checkTypeScriptClient(t *testing.T, r released.Release) {
-	source, tsc := filepath.Join(r.Source(t), "sdk", "client", "typescript"), clientTool(t, typeScriptClient+"/node_modules/.bin/tsc")
+	source, tsc := filepath.Join(released.Latest().Source(t), "sdk", "client", "typescript"), clientTool(t, typeScriptClient+"/node_modules/.bin/tsc")
 	project := typeScriptProjectOf(t, source)
 	// Inside its own directory, the package's name refers to the release's client.
 	old := filepath.Join(project, "released")

@@ -45,7 +45,7 @@ func (c *cluster) awaitRevenue(want reportedPlay) {
 func (c *cluster) reportsAs(tokenArgs string) func(args string) result {
 	c.t.Helper()
 	var issued struct{ Token string }
-	c.ask(&issued, strings.Fields("cluster token "+tokenArgs)...)
+	c.ask(&issued, strings.Fields("cluster issue-token "+tokenArgs)...)
 	file, path := c.readFile(), filepath.Join(c.dir, rand.Text()+".json")
 	file.OperatorToken = issued.Token
 	if err := clusterfile.Write(path, file); err != nil {
@@ -91,7 +91,7 @@ func TestReports(t *testing.T) {
 	wantReport(t, brand("transactions --id =1+1 --csv"), 0, "\n'=1+1,,deposit,demo,")
 	wantReport(t, brand("rounds "+round.GetRound().GetWallet()), 0, played.LastRound)
 	wantReport(t, brand("large-wins"), 0, "comet-spins")
-	wantReport(t, brand("large-wins --currency EUR --min-win-minor 1 --limit 1"), 0, "Raise --limit")
+	wantReport(t, brand("large-wins --currency EUR --min-win 1 --limit 1"), 0, "Raise --limit")
 	wantReport(t, brand("free-rounds --by hour,brand"), 0, "FREE WINS")
 	wantReport(t, brand("liability"), 0, "No activity")
 	wantReport(t, brand("reconciliation --day today"), 0, "CLOSING")

@@ -11,13 +11,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/edgereel/edgereel/node/backup"
 	"github.com/edgereel/edgereel/testkit/poll"
 	"github.com/edgereel/edgereel/testkit/released"
 	"github.com/edgereel/edgereel/testkit/tier"
 )
 
-// Only one voter is upgraded, so the backup has ledger version 5 and segments that exist
-// only in the archive. The new cluster has other regions, five voters and an edge.
+// A cluster of v0.2.0 is upgraded, and its first backup needs segments that exist only in the
+// archive. The new cluster has other regions, five voters and an edge.
 func TestLong_RestoreOlderClusterWithArchive(t *testing.T) {
 	tier.Long(t)
 	archive, target := t.TempDir(), t.TempDir()
@@ -30,12 +31,13 @@ func TestLong_RestoreOlderClusterWithArchive(t *testing.T) {
 		return len(marks) > 0
 	})
 
-	h.bin = program(t)
-	recipient := h.ok(h.runAny("backup", "keygen", "--out", "key.txt"))
-	h.end(first)
-	path := h.path(first, "node.yaml")
-	h.must(os.WriteFile(path, fmt.Appendf(readFile(t, path), "backup: {target: {url: %q}, recipients: [%s]}\n", target, recipient), 0o600))
-	h.start(first)
+	recipient, err := backup.NewIdentity(filepath.Join(h.home, "key.txt"))
+	h.must(err)
+	for _, node := range founders {
+		path := h.path(node, "node.yaml")
+		h.must(os.WriteFile(path, fmt.Appendf(readFile(t, path), "backup: {target: {url: %q}, recipients: [%s]}\n", target, recipient), 0o600))
+	}
+	h.stopUpgradeStart()
 	var listed string
 	poll.UntilOrReport(t, func() string { return listed }, time.Minute, func() bool {
 		listed = h.runAny("backup", "list", "--target", target).stdout

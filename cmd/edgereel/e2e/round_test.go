@@ -50,7 +50,7 @@ func TestRoundReplaysOffline(t *testing.T) {
 		steps, won = steps+1, answer.GetRoundWinMinor()
 	}
 	sealed := &record.Round{}
-	c.ask(sealed, "ledger", "round", round)
+	c.ask(sealed, "ledger", "export-round", round)
 	if sealed.Seed != "" || len(sealed.Steps) != steps {
 		t.Errorf("before the session is closed: seed %q, %d of %d steps", sealed.Seed, len(sealed.Steps), steps)
 	}
@@ -64,7 +64,7 @@ func TestRoundReplaysOffline(t *testing.T) {
 			write(t, module, game.Wasm)
 		}
 	}
-	exported := c.run("ledger", "round", round, "--json")
+	exported := c.run("ledger", "export-round", round, "--json")
 	write(t, file, []byte(exported.stdout))
 	opened := &record.Round{}
 	if err := json.Unmarshal([]byte(exported.stdout), opened); err != nil || opened.Seed == "" || opened.WinMinor != won {
@@ -90,10 +90,10 @@ func TestRoundReplaysOffline(t *testing.T) {
 	id := regexp.MustCompile(p.Wallet + `-\d+`)
 	if name := id.FindString(last.stdout); name == "" || id.FindString(shown.stdout) != name || name == round {
 		t.Errorf("play ends with\n%s%s\nthe wallet shows\n%s%s", last.stdout, last.stderr, shown.stdout, shown.stderr)
-	} else if r := c.run("ledger", "round", name); r.code != 0 {
+	} else if r := c.run("ledger", "export-round", name); r.code != 0 {
 		t.Errorf("round %s: exit code %d\n%s", name, r.code, r.stderr)
 	}
-	if r := c.run("ledger", "round", p.Wallet+"-999"); r.code != 10 {
+	if r := c.run("ledger", "export-round", p.Wallet+"-999"); r.code != 10 {
 		t.Errorf("a round that was never played: exit code %d\n%s", r.code, r.stderr)
 	}
 }
@@ -103,7 +103,7 @@ func (c *cluster) checkProof(round, module string) {
 	t, dir := c.t, c.t.TempDir()
 	t.Helper()
 	c.ask(new(any), "ledger", "watch", dir)
-	proof, file := c.run("ledger", "round", round, "--proof"), filepath.Join(dir, "proof.json")
+	proof, file := c.run("ledger", "export-round", round, "--proof"), filepath.Join(dir, "proof.json")
 	t.Logf("the proof has %d records in %d bytes", strings.Count(proof.stdout, `"salt"`), len(proof.stdout))
 	c.ask(new(any), "round", "verify", "--round", round, "--keys", filepath.Join(dir, "keys"))
 	write(t, filepath.Join(dir, "none"), nil)

@@ -43,7 +43,7 @@ func (c *cluster) releaseBackDoor(pushFlags ...string) {
 	c.t.Helper()
 	for _, r := range []result{
 		c.runAny(append([]string{"studio", "push", c.backDoorFile(".wasm"), "--par", c.backDoorFile(".json")}, pushFlags...)...),
-		c.studio("release", backDoorRelease),
+		c.studio("show", backDoorRelease),
 		c.studio("approve", backDoorRelease, "--person", "approver", "--reason", "new game"),
 	} {
 		if r.code != 0 || !strings.Contains(r.stdout+r.stderr, "mode base declares an RTP of") {
@@ -122,13 +122,13 @@ type rtpAlarm struct {
 	Suspended  bool
 }
 
-// awaitAlarms waits until studio release shows exactly these alarms.
+// awaitAlarms waits until studio show prints exactly these alarms.
 func (c *cluster) awaitAlarms(want ...rtpAlarm) {
 	c.t.Helper()
-	poll.UntilOrReport(c.t, func() string { return c.studio("release", backDoorRelease).stdout }, time.Minute, func() bool {
+	poll.UntilOrReport(c.t, func() string { return c.studio("show", backDoorRelease).stdout }, time.Minute, func() bool {
 		var r struct{ Alarms []rtpAlarm }
 		// The command fails until a restarted cluster has replayed its registry.
-		return json.Unmarshal([]byte(c.run("studio", "release", backDoorRelease, "--json").stdout), &r) == nil && slices.Equal(r.Alarms, want)
+		return json.Unmarshal([]byte(c.run("studio", "show", backDoorRelease, "--json").stdout), &r) == nil && slices.Equal(r.Alarms, want)
 	})
 }
 
@@ -152,7 +152,7 @@ func TestRTPAlarm(t *testing.T) {
 	must(err)
 	must(exploiter.exploit(ctx, "base"))
 	c.awaitAlarms(rtpAlarm{"base", "overpays", true})
-	c.expectOutput(0, "mode base is suspended", "studio", "release", backDoorRelease)
+	c.expectOutput(0, "mode base is suspended", "studio", "show", backDoorRelease)
 	poll.Until(t, "doctor to report the suspension", time.Minute, func() bool {
 		return strings.Contains(c.run("doctor").stdout, "mode base overpays, and is suspended")
 	})

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/testkit/released"
 	"github.com/edgereel/edgereel/testkit/tier"
 )
@@ -28,12 +27,7 @@ func TestLong_ScalingCommands(t *testing.T) {
 	h := startHostsOf(t, released.V020.Program(t), "raft: {snapshot_entries: 50, snapshot_check_ms: 500, trailing_entries: 50}\n")
 	play := func() { h.ok(h.run("play", "--game", "harbor-lines", "--rounds", "600", "--players", "12")) }
 	play()
-	h.bin, h.nodes = program(t), map[string]*client.NodeCaller{}
-	for _, node := range founders {
-		h.nodes[node] = nil // upgrade needs only the names
-	}
-	h.upgrade(programRelease, h.bin, "1s", false)
-	h.refused(h.run("cluster", "rebalance", "--within", "3s"), "ledger version 6")
+	h.stopUpgradeStart()
 	h.ok(h.run("cluster", "activate", "--approvals", "by-name"))
 	for _, node := range []string{"eu-2", "us-2", "ap-2", "sa-1"} {
 		h.join(node, "voter", "--empty")
@@ -65,7 +59,7 @@ func TestLong_ScalingCommands(t *testing.T) {
 	h.ok(h.run("cluster", "login"))
 
 	// The moves go on after the command has given up, and a second command follows them.
-	h.refused(h.run("cluster", "rebalance", "--drain", "sa-1,us-1", "--undrain", "us-2", "--home", "3=ap", "--yes", "--pause", "3s", "--within", "4s"), "the moves continue")
+	h.refused(h.run("cluster", "rebalance", "--drain", "sa-1,us-1", "--undrain", "us-2", "--home", "3=ap", "--yes", "--pause", "3s", "--timeout", "4s"), "the moves continue")
 	var report rebalanced
 	if h.ask(&report, "cluster", "rebalance"); report.State != "finished" || len(report.Moves) < 4 {
 		t.Fatalf("the second command reports %+v", report)

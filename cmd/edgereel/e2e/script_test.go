@@ -143,7 +143,7 @@ func (s *script) askAndKeep(q question) any {
 
 func (s *script) run(q question) (answer any, said string) {
 	args := strings.Fields(s.fill(q.run))
-	local := args[0] == "studio" && !contains([]string{"keys", "push", "release", "releases", "show"}, args[1]) || args[0] == "version" || strings.HasPrefix(q.run, "studio keys new")
+	local := args[0] == "studio" && !contains([]string{"keys", "push", "releases", "show"}, args[1]) || args[0] == "version" || strings.HasPrefix(q.run, "studio keys new")
 	if !local && !strings.Contains(q.run, "--target") { // a backup is read without its cluster
 		args = append(args, "--cluster", filepath.Join(s.c.dir, "cluster.json"))
 	}

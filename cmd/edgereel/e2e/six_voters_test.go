@@ -256,7 +256,7 @@ func (s *sixVoters) recoverRegion() {
 	s.ok(s.runAny("cluster", "recover", "--config", file, "--from", s.path("eu-1", "data"), "--to", "recovered", "--yes"))
 	s.editConfig("eu-2", func(cfg *config.Config) { cfg.Cluster = "recovered" })
 	s.ok(s.runAny("cluster", "certificate", "--config", file, "--authority", "prod/ca", "--new-authority"))
-	s.ok(s.runAny("cluster", "token", "acme", "--role", "operator,auditor,admin,studio", "--config", file, "--into", "prod/cluster.json"))
+	s.ok(s.runAny("cluster", "issue-token", "acme", "--role", "operator,auditor,admin,studio", "--config", file, "--into", "prod/cluster.json"))
 	s.must(os.WriteFile(filepath.Join(s.dir, "cluster-ca.pem"), readFile(s.t, filepath.Join(s.dir, "ca", "ca.pem")), 0o600))
 	s.start("eu-2")
 	s.awaitVoters("eu-2")

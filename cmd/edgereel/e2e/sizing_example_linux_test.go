@@ -45,7 +45,7 @@ type exampleShard struct {
 }
 
 // TestLong_SizingExample takes one shard of the sizing guide's example through a start, a kill, a
-// replaced voter and a restore, and compares its CPU time with that of a new cluster of v0.7.0. It
+// replaced voter and a restore, and compares its CPU time with that of a new cluster of the latest release. It
 // has a twentieth of that size unless EDGEREEL_LONG is "all" or EDGEREEL_EXAMPLE_PERCENT is set.
 func TestLong_SizingExample(t *testing.T) {
 	tier.Long(t)
@@ -60,7 +60,7 @@ func TestLong_SizingExample(t *testing.T) {
 	x.stopFounders()
 	x.startWithBackup()
 	x.ok(x.run("backup", "now"))
-	x.compareWith(startExampleShard(t, released.V070.Program(t), 256))
+	x.compareWith(startExampleShard(t, released.Latest().Program(t), 256))
 	x.compareStarts(startExampleShard(t, program(t), 1))
 
 	x.payThrough("the leader is killed", func() {
@@ -307,7 +307,7 @@ func (x *exampleShard) compareWith(young *exampleShard) {
 			micros = append(micros, used[1]*1e6/float64(load.count))
 		}
 		// The first pair warms up.
-		x.t.Logf("CPU time of a %s against v0.7.0: %.2f, and without that of idling %.2f, of %.0f µs",
+		x.t.Logf("CPU time of a %s against the latest release: %.2f, and without that of idling %.2f, of %.0f µs",
 			load.name, slices.Sorted(slices.Values(ratios[1:])), slices.Sorted(slices.Values(netRatios[1:])), micros[1:])
 	}
 	young.stopFounders()

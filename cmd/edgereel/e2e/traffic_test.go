@@ -61,11 +61,11 @@ func TestTrafficLimits(t *testing.T) {
 		h.awaitLog(node, "blocked a client")
 	}
 	for _, flags := range [][]string{nil, {"--lift", "203.0.113.7"}} {
-		if out := h.ok(h.runAny(append([]string{"cluster", "blocks", "--cluster", h.file.Path}, flags...)...)); strings.Count(out, "203.0.113.7/32") != 2 {
+		if out := h.ok(h.runAny(append([]string{"cluster", "throttled", "--cluster", h.file.Path}, flags...)...)); strings.Count(out, "203.0.113.7/32") != 2 {
 			t.Errorf("with %v: %s", flags, out)
 		}
 	}
-	if again := h.runAny("cluster", "blocks", "--cluster", h.file.Path, "--lift", "203.0.113.7"); again.code != 10 || call(wire, "us-1") != 401 {
+	if again := h.runAny("cluster", "throttled", "--cluster", h.file.Path, "--lift", "203.0.113.7"); again.code != 10 || call(wire, "us-1") != 401 {
 		t.Errorf("the block was not lifted: %+v", again)
 	}
 

@@ -26,7 +26,7 @@ func TestJoinTokens(t *testing.T) {
 	short := h.invite("eu-e9", "edge", "--for", "1s")
 	h.rotate("seeds")
 	h.refused(join(short, "eu-e9"), "the join token expired")
-	h.refused(h.run("cluster", "invite", "us-1", "--role", "voter", "--region", "us", "--address", h.address("us-1"), "--within", "2s"), "us-1 is running")
+	h.refused(h.run("cluster", "invite", "us-1", "--role", "voter", "--region", "us", "--address", h.address("us-1"), "--timeout", "2s"), "us-1 is running")
 	h.refused(h.run("cluster", "invite", "us-2", "--role", "voter", "--region", "us", "--address", h.address("us-1")), "is the address of us-1")
 
 	replaced, word := h.invite("eu-e1", "edge"), h.invite("eu-e1", "edge")
@@ -45,7 +45,7 @@ func TestJoinTokens(t *testing.T) {
 			t.Errorf("an edge has %q", found)
 		}
 	}
-	h.refused(h.runAny("cluster", "token", "eve", "--role", "admin", "--config", h.path("eu-e1", "node.yaml")), "no token signing key")
+	h.refused(h.runAny("cluster", "issue-token", "eve", "--role", "admin", "--config", h.path("eu-e1", "node.yaml")), "no token signing key")
 
 	began := time.Now()
 	h.ok(h.run("cluster", "revoke", "node", "eu-e1"))
@@ -63,7 +63,7 @@ func TestAbsentVoter(t *testing.T) {
 	h := startHosts(t)
 	h.rotate("authority")
 	h.end("ap-1")
-	h.refused(h.run("cluster", "rotate", "seeds", "--within", "5s"), "ap-1 does not answer")
+	h.refused(h.run("cluster", "rotate", "seeds", "--timeout", "5s"), "ap-1 does not answer")
 	h.start("ap-1") // with a certificate in its files whose authority has ended
 	h.rotate("seeds")
 	if keys := h.trusted().Keys; len(keys) != 3 {
@@ -87,11 +87,11 @@ func TestStaffTokens(t *testing.T) {
 	tier.CI(t)
 	t.Parallel()
 	h := startHosts(t)
-	h.ok(h.runAny("cluster", "login", h.ok(h.run("cluster", "token", "ann", "--role", "auditor", "--all-brands", "--login", "--person", "Bob")), "--name", "audit"))
+	h.ok(h.runAny("cluster", "login", h.ok(h.run("cluster", "issue-token", "ann", "--role", "auditor", "--all-brands", "--login", "--person", "Bob")), "--name", "audit"))
 	h.ok(h.runAny("cluster", "status"))
 	h.refused(h.runAny("cluster", "rotate", "seeds"), "wrong_role")
 	h.expectLoginsKept()
-	h.ok(h.runAny("cluster", "login", h.ok(h.run("cluster", "token", "bob", "--role", "admin,auditor", "--login"))))
+	h.ok(h.runAny("cluster", "login", h.ok(h.run("cluster", "issue-token", "bob", "--role", "admin,auditor", "--login"))))
 	h.refused(h.runAny("cluster", "use", "staging"), "is not one of your clusters")
 	h.refused(h.runAny("cluster", "use", h.path(founders[0])), "give the path of its cluster.json")
 	h.refused(h.runAny("cluster", "use", h.path(founders[0], "node.yaml")), "read cluster file")
@@ -117,7 +117,7 @@ func TestStaffTokens(t *testing.T) {
 		t.Fatal(err)
 	}
 	h.refused(h.run("cluster", "revoke", "holder", "acme"), "the token of this call")
-	renew := []string{"cluster", "token", "acme", "--role", "operator,auditor,admin", "--into", h.file.Path}
+	renew := []string{"cluster", "issue-token", "acme", "--role", "operator,auditor,admin", "--into", h.file.Path}
 	var next struct{ Number uint64 }
 	h.ask(&next, renew...)
 	h.ok(h.run("cluster", "revoke", "holder", "acme", "--before", fmt.Sprint(next.Number)))
@@ -148,7 +148,7 @@ func (h *hosts) awaitEverywhere(words string) {
 func (h *hosts) expectLoginsKept() {
 	path := h.path("service", "cluster.json")
 	logIn := func(holder string) result {
-		return h.runAny("cluster", "login", h.ok(h.run("cluster", "token", holder, "--role", "admin", "--login")), "--out", h.path("service"))
+		return h.runAny("cluster", "login", h.ok(h.run("cluster", "issue-token", holder, "--role", "admin", "--login")), "--out", h.path("service"))
 	}
 	read := func() string {
 		text, err := os.ReadFile(path)

@@ -22,7 +22,6 @@ import (
 
 	"github.com/edgereel/edgereel/testkit/inputs"
 	"github.com/edgereel/edgereel/testkit/poll"
-	"github.com/edgereel/edgereel/testkit/released"
 	"github.com/edgereel/edgereel/testkit/tier"
 )
 
@@ -117,15 +116,6 @@ func TestTypeScriptClient(t *testing.T) {
 	if r := c.run("ledger", "verify"); r.code != 0 {
 		t.Errorf("the ledger is not right: %s%s", r.stdout, r.stderr)
 	}
-}
-
-func TestLong_TypeScriptClientWithV020Nodes(t *testing.T) {
-	tier.Long(t)
-	project := typeScriptProject(t)
-	c := startClusterOf(t, released.V020.Program(t), t.TempDir(), nil)
-	c.awaitActivation()
-	env := []string{"EDGEREEL_CLUSTER=" + c.file.Path, "NODE_EXTRA_CA_CERTS=" + filepath.Join(c.dir, "ca", "ca.pem")}
-	runIn(t, project, env, clientTool(t, "node"), "--test", "cluster.test.js")
 }
 
 // pageReport is what test/page.html saw.

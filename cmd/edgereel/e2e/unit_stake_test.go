@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"math/big"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -21,7 +20,6 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/gamelogic"
-	"github.com/edgereel/edgereel/testkit/released"
 	"github.com/edgereel/edgereel/testkit/tier"
 	"github.com/edgereel/edgereel/testkit/unitgame"
 )
@@ -72,10 +70,6 @@ func buyOddBonus(ctx context.Context, player *client.Player) (net *big.Rat, last
 func TestLong_UnitStake(t *testing.T) {
 	tier.Long(t)
 	module, sheet := writeUnitGame(t)
-	old, err := exec.CommandContext(t.Context(), released.V020.Program(t), "studio", "try", module).CombinedOutput()
-	if err == nil || !strings.Contains(string(old), "unit_stake") {
-		t.Errorf("v0.2.0 did not refuse the module: %v\n%s", err, old)
-	}
 	c := startCluster(t, t.TempDir())
 	for want, args := range map[string][]string{"cost 526.75": {"try"}, "exactly those at 20": {"simulate", "--rounds", "100"}} {
 		if r := c.runAny(append([]string{"studio"}, append(args, module, "--mode", "buy", "--stake", "7")...)...); r.code != 0 || !strings.Contains(r.stdout+r.stderr, want) {

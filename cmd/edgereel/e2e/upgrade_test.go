@@ -10,8 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/edgereel/edgereel/node/config"
-	"github.com/edgereel/edgereel/node/seeds"
 	"github.com/edgereel/edgereel/testkit/poll"
 	"github.com/edgereel/edgereel/testkit/released"
 	"github.com/edgereel/edgereel/testkit/tier"
@@ -23,30 +21,20 @@ import (
 func TestUpgrade(t *testing.T) {
 	tier.CI(t)
 	t.Parallel()
-	rollThrough(t, released.Latest(), "500ms", 0)
-}
-
-// TestLong_UpgradeAndRollback is TestUpgrade for each of the older releases.
-func TestLong_UpgradeAndRollback(t *testing.T) {
-	tier.Long(t)
-	for _, from := range released.All[:len(released.All)-1] {
-		t.Run(from.String(), func(t *testing.T) {
-			t.Parallel()
-			rollThrough(t, from, "1s", 0)
-		})
-	}
+	rollThrough(t, "500ms", 0)
 }
 
 // TestLong_Upgrade pauses longer between nodes, and logs what players experience.
 func TestLong_Upgrade(t *testing.T) {
 	tier.Long(t)
-	rollThrough(t, released.Latest(), tier.Soak("3s", "15s"), tier.Soak(10*time.Second, time.Minute))
+	rollThrough(t, tier.Soak("3s", "15s"), tier.Soak(10*time.Second, time.Minute))
 }
 
-// rollThrough starts a cluster of a release, rolls it to this build, back and forward
+// rollThrough starts a cluster of the latest release, rolls it to this build, back and forward
 // again, and activates this build.
-func rollThrough(t *testing.T, from released.Release, pause string, window time.Duration) {
+func rollThrough(t *testing.T, pause string, window time.Duration) {
 	t.Helper()
+	from := released.Latest()
 	builds := map[string]string{from.Version: from.Program(t), programRelease: program(t)}
 	// Each build has to read the other's snapshots too.
 	c := startClusterOf(t, builds[from.Version], t.TempDir(), []string{"EDGEREEL_RAFT_SNAPSHOT_ENTRIES=200", "EDGEREEL_RAFT_SNAPSHOT_CHECK_MS=1000"})
@@ -61,41 +49,26 @@ func rollThrough(t *testing.T, from released.Release, pause string, window time.
 	}
 	figures("quiet", func() {
 		h.refused(c.run("cluster", "upgrade", "--to", programRelease, "--restart", "exit 3"), "exit status 3")
-		h.refused(c.run("cluster", "upgrade", "--to", programRelease, "--restart", "true", "--within", "3s"), "runs "+from.Version+", not")
+		h.refused(c.run("cluster", "upgrade", "--to", programRelease, "--restart", "true", "--timeout", "3s"), "runs "+from.Version+", not")
 	})
-	if from.Before(released.V030) {
-		c.expectPersonalAuditor("wrong_role")
-	}
 	checkpoint := filepath.Join(t.TempDir(), "checkpoint")
-	h.ok(c.run("ledger", "verify", "--checkpoint", checkpoint)) // nodes before v0.3.0 cannot replay a range alone
+	h.ok(c.run("ledger", "verify", "--checkpoint", checkpoint))
 	for _, to := range []string{programRelease, from.Version, programRelease} {
-		figures("to "+to, func() { c.upgrade(to, builds[to], pause, from == released.V010 && to == programRelease) })
+		figures("to "+to, func() { c.upgrade(to, builds[to], pause) })
 	}
-	if from == released.V010 {
-		h.refused(c.run("cluster", "rotate", "seeds", "--within", "3s"), "not_activated")
+	// Nodes that were restarted by hand have no such file, and must still wait for the approvals' choice.
+	for _, n := range c.file.Nodes {
+		h.must(os.Remove(filepath.Join(c.dir, "nodes", n.Node, "data", "upgrade.held")))
 	}
-	if from.Before(released.V030) {
-		h.refused(c.run("cluster", "token", "ann", "--operator", "demo", "--role", "auditor", "--within", "1s"), "not_activated")
-	}
-	if from.LedgerVersion == 11 {
-		// Nodes that were restarted by hand have no such file, and must still wait for the approvals' choice.
-		for _, n := range c.file.Nodes {
-			h.must(os.Remove(filepath.Join(c.dir, "nodes", n.Node, "data", "upgrade.held")))
-		}
-		figures("unchosen", func() {
-			h.ok(c.run("operator", "set", "demo", "--second-approver", "true", "--reason", "payout policy"))
-			h.refused(c.run("cluster", "activate"), "the servers and staff of demo")
-		})
-	}
+	figures("unchosen", func() {
+		h.ok(c.run("operator", "set", "demo", "--second-approver", "true", "--reason", "payout policy"))
+		h.refused(c.run("cluster", "activate"), "the servers and staff of demo")
+	})
 	if r := c.run("doctor"); !strings.Contains(r.stdout, "edgereel cluster activate") {
 		t.Errorf("the doctor does not name the hold:\n%s", r.stdout)
 	}
 	figures("activate", func() { h.ok(c.run("cluster", "activate", "--approvals", "by-token")) })
 	h.refused(c.run("cluster", "activate", "--approvals", "by-name"), "cannot be undone")
-	if advice := c.run("doctor").stdout; strings.Contains(advice, "--draw-algorithm 2") != from.Before(released.V050) {
-		t.Errorf("only a cluster from before v0.5.0 keeps draw algorithm 1, but doctor reports:\n%s", advice)
-	}
-	c.expectPersonalAuditor("shardSeq")
 	p.logWorst(window)
 	h.rotate("seeds")
 	signalPID(t, p.pid(), syscall.SIGINT)
@@ -118,30 +91,8 @@ func (c *cluster) downgradeAfterActivation(to released.Release) {
 	}
 }
 
-// expectPersonalAuditor calls a node with a token that is limited to one operator. A release
-// that cannot enforce the limit must reject the token.
-func (c *cluster) expectPersonalAuditor(want string) {
-	c.t.Helper()
-	cfg, err := config.Read(filepath.Join(c.dir, "nodes", "eu-west-1", "node.yaml"))
-	if err != nil {
-		c.t.Fatal(err)
-	}
-	keys, err := seeds.LoadTokens(cfg.Keys.Tokens)
-	if err != nil {
-		c.t.Fatal(err)
-	}
-	s := newScript(c)
-	issuer, err := keys.Issuer(cfg.Cluster, time.Now)
-	if err == nil {
-		s.names["kim"], err = issuer.Personal("demo", "kim", []string{"auditor"}, 0, time.Hour)
-	}
-	if _, response := s.call(question{call: "AuditService/GetShards", as: "kim", body: `{}`}); err != nil || !strings.Contains(response, want) {
-		c.t.Errorf("a personal token gets the response %s, want %s (%v)", response, want, err)
-	}
-}
-
 // upgrade is the hosts' supervisor: it restarts each node that the command asks for.
-func (c *cluster) upgrade(to, bin, pause string, wantDrain bool) {
+func (c *cluster) upgrade(to, bin, pause string) {
 	c.t.Helper()
 	p := launch(c.t, c.command("cluster", "upgrade", "--to", to, "--pause", pause, "--restart", `echo "restart $NODE now"`,
 		"--cluster", filepath.Join(c.dir, "cluster.json")), syscall.SIGKILL)
@@ -150,9 +101,6 @@ func (c *cluster) upgrade(to, bin, pause string, wantDrain bool) {
 		for name := range c.nodes {
 			if !done[name] && strings.Contains(p.stderr.String(), "restart "+name+" now") {
 				done[name] = true
-				if drained := strings.Contains(p.stderr.String(), name+": draining"); drained != wantDrain {
-					c.t.Errorf("on the way to %s, %s was drained: %t", to, name, drained)
-				}
 				c.restart(name, bin)
 			}
 		}

@@ -58,7 +58,7 @@ func TestWrappedKeys(t *testing.T) {
 	const (
 		show  = "edgereel node wrap --config node.yaml\n"
 		token = `"$V" token create -policy=node -field=token >"$SAFE/token"` + "\n"
-		read  = "edgereel cluster token ann --role auditor --all-brands --config node.yaml\n"
+		read  = "edgereel cluster issue-token ann --role auditor --all-brands --config node.yaml\n"
 	)
 	sh := func(code int, want, script string) string {
 		t.Helper()
@@ -110,6 +110,6 @@ cp node-key.pem before; `+token)
 	sh(0, "vault:v2:", "mkdir -p data/trust; echo secret >data/trust/a.key; "+wrap+"cat data/trust/a.key; rm data/trust/a.key")
 	sh(10, "this key wrapped the file", `"$V" delete transit/keys/prod; "$V" write -f transit/keys/prod; "$V" write -f transit/keys/prod/rotate; `+show)
 	vault.end(t, syscall.SIGKILL)
-	sh(0, "warning +key provider transit", read+"edgereel node check --config node.yaml --wait 1ms || true")
+	sh(0, "warning +key provider transit", read+"edgereel node check --config node.yaml --timeout 1ms || true")
 	sh(0, "BEGIN PRIVATE KEY", plain+read+"head -n 1 node-key.pem")
 }

@@ -27,26 +27,21 @@ type Area struct {
 	Shards []uint32 `json:"shards"`
 	// AlsoStops lists the other shards that have no quorum without the area; 0 is the release registry.
 	AlsoStops []uint32 `json:"also_stops"`
-	// Brands lists the brands whose launches, new wallets and blocks need the area. It is null if no
-	// responding node is newer than v0.7.0.
+	// Brands lists the brands whose launches, new wallets and blocks need the area.
 	Brands []string `json:"brands"`
 }
 
 // Areas describes the cluster's areas in order of name.
 func (v View) Areas() (areas []Area) {
-	shardsIn, knowsBrands := map[string][]uint32{}, false
+	shardsIn := map[string][]uint32{}
 	for _, status := range v {
 		for _, m := range status.GetMembers() {
 			if _, known := shardsIn[m.GetArea()]; !known {
 				shardsIn[m.GetArea()] = nil
 			}
 		}
-		for _, s := range status.GetShards() { // v0.7.0 describes only its own shards
-			area := v.areaOfRegion(s.GetHomeRegion())
-			shardsIn[area] = append(shardsIn[area], s.GetShard())
-		}
 		for _, a := range status.GetAreas() {
-			shardsIn[a.GetArea()], knowsBrands = append(shardsIn[a.GetArea()], a.GetShards()...), true
+			shardsIn[a.GetArea()] = append(shardsIn[a.GetArea()], a.GetShards()...)
 		}
 	}
 	delete(shardsIn, "")
@@ -58,9 +53,8 @@ func (v View) Areas() (areas []Area) {
 				a.AlsoStops = append(a.AlsoStops, g.GetShard())
 			}
 		}
-		if slices.Sort(a.AlsoStops); knowsBrands {
-			a.Brands = v.brandsIn(slices.Concat(a.Shards, a.AlsoStops))
-		}
+		slices.Sort(a.AlsoStops)
+		a.Brands = v.brandsIn(slices.Concat(a.Shards, a.AlsoStops))
 		areas = append(areas, a)
 	}
 	return areas
@@ -68,17 +62,6 @@ func (v View) Areas() (areas []Area) {
 
 // AreaOf returns a node's area, or "".
 func (v View) AreaOf(node string) string { return v.Member(node).GetArea() }
-
-func (v View) areaOfRegion(region string) string {
-	for _, status := range v {
-		for _, m := range status.GetMembers() {
-			if m.GetRegion() == region && m.GetArea() != "" {
-				return m.GetArea()
-			}
-		}
-	}
-	return ""
-}
 
 // needsArea reports whether a group votes in an area, and has no majority of healthy voters outside it.
 // verdict may be nil.

@@ -69,10 +69,6 @@ func twoAreas(registry string, cut bool) (v View) {
 }
 
 func TestView_Areas(t *testing.T) {
-	older := twoAreas("e1 u1 x", false)
-	for _, status := range older {
-		status.Areas, status.Directories = nil, nil
-	}
 	for name, test := range map[string]struct {
 		view       View
 		want, dead string
@@ -81,7 +77,6 @@ func TestView_Areas(t *testing.T) {
 		"no vote there":       {twoAreas("e1 u1 e2", false), "[{e connected [1] [0] [old]} {u connected [2] [] [nova old]}]", ""},
 		"a cut":               {twoAreas("e1 u1 e2", true), "[{e connected [1] [0] [old]} {u cut_off [2] [] [nova old]}]", ""},
 		"one side of the cut": {twoAreas("e1 u1 x", true)[:3], "[{e connected [1] [0] [old]} {u unreachable [2] [] [nova old]}]", "u1u2u3"},
-		"nodes of v0.7.0":     {older, "[{e connected [1] [] []} {u connected [2] [] []}]", ""},
 	} {
 		if got := fmt.Sprint(test.view.Areas()); got != test.want {
 			t.Errorf("%s: %s, want %s", name, got, test.want)
@@ -95,8 +90,5 @@ func TestView_Areas(t *testing.T) {
 		if dead != test.dead || len(test.view.Members()) != 7 {
 			t.Errorf("%s: the members are %v", name, test.view.Members())
 		}
-	}
-	if older.Areas()[0].Brands != nil {
-		t.Error("nodes that name no brands are taken to have none")
 	}
 }

@@ -207,7 +207,7 @@ func (c *Client) placement(ctx context.Context) *edgereelv1.GetPlacementResponse
 	if err != nil {
 		return nil
 	}
-	res, _ := caller.GetPlacement(ctx, &edgereelv1.GetPlacementRequest{}) // v0.2.0 has no placement
+	res, _ := caller.GetPlacement(ctx, &edgereelv1.GetPlacementRequest{})
 	return res
 }
 

@@ -81,7 +81,7 @@ func (c *Client) addEdges(ctx context.Context) (err error) {
 	case err == nil:
 	case !c.opts.NeedsEveryNode:
 		c.Nodes = c.Nodes[:voters]
-		c.Tell("warning: the edges were not examined, because no voter has signed a token for them; under v0.8.0 or older, use an auditor's token: %v", err)
+		c.Tell("warning: the edges were not examined, because no voter has signed a token for them; under v0.8.0, use an auditor's token: %v", err)
 		return nil
 	case isFromOlderRelease(err):
 		c.edgeToken = c.Token
@@ -97,7 +97,7 @@ func (c *Client) addEdges(ctx context.Context) (err error) {
 	return nil
 }
 
-// askEdgeToken tries every voter that has responded, because some may run an older release.
+// askEdgeToken tries every voter that has responded, because some may still run v0.8.0.
 func (c *Client) askEdgeToken(ctx context.Context) (string, error) {
 	failed := c.Responded()
 	for _, status := range c.View() {
@@ -131,15 +131,11 @@ func (c *Client) MarkEdges(ctx context.Context, nodes []clusterfile.Node) error 
 	var status *edgereelv1.StatusResponse
 	err := c.Step(ctx, func(n *client.NodeCaller) (err error) {
 		if status, err = n.Status(ctx); err == nil {
-			placed, _ := n.GetPlacement(ctx, &edgereelv1.GetPlacementRequest{}) // v0.2.0 has no placement
+			placed, _ := n.GetPlacement(ctx, &edgereelv1.GetPlacementRequest{}) // without it, the status decides
 			hosts = placed.GetPlacement().GetHosts()
 		}
 		return err
 	})
-	if client.CodeOf(err) == "wrong_role" { // v0.2.0 gives its status only to auditors
-		c.Tell("warning: this token cannot read which nodes are edges, so commands may send it to one; run `edgereel cluster login` again after the upgrade")
-		return nil
-	}
 	view := View{status}
 	complete := len(hosts) > 0 || len(view.Shards()) == len(view.Heads())
 	for i, n := range nodes {

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/edgereel/edgereel/api"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/cmd/internal/admin"
 	"github.com/edgereel/edgereel/cmd/internal/admin/admintest"
@@ -49,14 +48,5 @@ func TestConnect_KeepsAdminTokensFromEdges(t *testing.T) {
 				}
 			})
 		})
-	}
-}
-
-func TestMarkEdges_LetsAnAdministratorLogInToV020(t *testing.T) {
-	old := &slowNode{statusErr: api.Refuse("wrong_role", "the token has no role auditor")}
-	nodes := []clusterfile.Node{{Node: "a"}, {Node: "edge"}}
-	said := old.says(t, func(c *admin.Client) error { return c.MarkEdges(t.Context(), nodes) })
-	if nodes[0].Edge || !strings.Contains(said, "edgereel cluster login") {
-		t.Errorf("the nodes are %v, and the warning is %q", nodes, said)
 	}
 }

@@ -24,8 +24,8 @@ type Health struct {
 	CanLoseAreas []string `json:"can_lose_areas,omitempty"`
 	// Unhealthy lists the voters that cannot be counted on.
 	Unhealthy []Unhealthy `json:"unhealthy"`
-	// Unknown lists the shards without a verdict, because no leader responded or a voter runs
-	// v0.4.0 or older; 0 is the release registry. Unless it is empty, no loss counts as safe.
+	// Unknown lists the shards without a verdict, because no leader responded; 0 is the release
+	// registry. Unless it is empty, no loss counts as safe.
 	Unknown []uint32 `json:"unknown"`
 }
 
@@ -48,7 +48,7 @@ func (h Health) isHealthy(node string) bool {
 func (h Health) CanLose() string {
 	switch {
 	case len(h.Unknown) > 0:
-		return "safe to lose now: nothing, because the health of " + GroupNames(h.Unknown) + " is unknown (no leader responds, or a voter runs v0.4.0 or older)"
+		return "safe to lose now: nothing, because the health of " + GroupNames(h.Unknown) + " is unknown (no leader responds)"
 	case len(h.CanLoseNodes) == 0:
 		return "safe to lose now: no voter and no region"
 	case !slices.ContainsFunc(h.CanLoseNodes, h.isHealthy):

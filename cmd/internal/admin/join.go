@@ -5,13 +5,10 @@ import (
 	"fmt"
 	"slices"
 
-	"connectrpc.com/connect/v2"
-
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/internal/wait"
 	"github.com/edgereel/edgereel/node/config"
-	"github.com/edgereel/edgereel/node/shards/placement"
 	"github.com/edgereel/edgereel/node/shards/voters"
 )
 
@@ -40,7 +37,12 @@ func (c *Client) PrepareJoin(ctx context.Context, path string, shards []uint32, 
 		return nil, err
 	}
 	j := &Join{Node: cfg.Node, path: path, replaces: replaces}
-	res, err := c.askForGroups(ctx, &cfg, &edgereelv1.VoterCandidate{Node: cfg.Node, Region: cfg.Region, Replaces: replaces, Shards: shards})
+	candidate := &edgereelv1.VoterCandidate{Node: cfg.Node, Region: cfg.Region, Replaces: replaces, Shards: shards}
+	var res *edgereelv1.GetPlacementResponse
+	err = c.Step(ctx, func(n *client.NodeCaller) (err error) {
+		res, err = n.GetPlacement(ctx, &edgereelv1.GetPlacementRequest{Candidate: candidate})
+		return err
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -72,40 +74,6 @@ func (c *Client) checkJoiner(path string, cfg *config.Config) error {
 			node, GroupName(votes[0]), node)
 	}
 	return nil
-}
-
-// askForGroups returns the placement and the candidate's groups. The response is nil if the
-// node runs a release without placements.
-func (c *Client) askForGroups(ctx context.Context, cfg *config.Config, candidate *edgereelv1.VoterCandidate) (res *edgereelv1.GetPlacementResponse, err error) {
-	err = c.Step(ctx, func(n *client.NodeCaller) (err error) {
-		res, err = n.GetPlacement(ctx, &edgereelv1.GetPlacementRequest{Candidate: candidate})
-		if client.CodeOf(err) == "unknown_field" {
-			if res, err = n.GetPlacement(ctx, &edgereelv1.GetPlacementRequest{}); err == nil {
-				res.CandidateGroups = groupsAtV030(res.GetPlacement(), cfg, candidate)
-			}
-		}
-		if client.CodeOf(err) == "unknown_procedure" || connect.CodeOf(err) == connect.CodeUnimplemented {
-			return nil
-		}
-		return err
-	})
-	return res, err
-}
-
-// groupsAtV030 applies the server's rule on behalf of a v0.3.0 node, which cannot be asked.
-func groupsAtV030(m *edgereelv1.Placement, cfg *config.Config, c *edgereelv1.VoterCandidate) []uint32 {
-	p := &placement.Placement{Cluster: cfg.Cluster, Registry: placement.Shard{Voters: m.GetRegistryVoters()}}
-	for _, s := range m.GetShards() {
-		p.Shards = append(p.Shards, placement.Shard{ID: s.GetShard(), Voters: s.GetVoters(), Joining: s.GetJoining()})
-	}
-	for _, h := range m.GetHosts() {
-		p.Hosts = append(p.Hosts, placement.Host{Node: h.GetNode(), Region: h.GetRegion(), Drained: h.GetDrained()})
-	}
-	var planner placement.Planner
-	if len(cfg.Shards) > 0 { // otherwise config.Join rejects the file
-		planner.Founders = len(cfg.Shards[0].Voters)
-	}
-	return planner.GroupsFor(p, placement.Candidate{Node: c.GetNode(), Region: c.GetRegion(), Replaces: c.GetReplaces(), Shards: c.GetShards()})
 }
 
 // markConfigured prepares a join while node.yaml still defines the placement, and so decides

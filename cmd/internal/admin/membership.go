@@ -84,8 +84,9 @@ func (c *Client) endRights(ctx context.Context, node string) error {
 	return nil
 }
 
+// isFromOlderRelease reports whether a node refused a request because it runs v0.8.0, which lacks one of its fields.
 func isFromOlderRelease(err error) bool {
-	return client.CodeOf(err) == "unknown_field" || client.CodeOf(err) == "unknown_procedure"
+	return client.CodeOf(err) == "unknown_field"
 }
 
 // expelFromOthers removes the node from the Raft groups in which it is not a voter. An
@@ -170,9 +171,6 @@ type voterCalls struct {
 func (v voterCalls) AddVoter(ctx context.Context, req *edgereelv1.AddVoterRequest) (res *edgereelv1.AddVoterResponse, err error) {
 	err = v.c.Step(ctx, func(n *client.NodeCaller) (err error) {
 		res, err = n.AddVoterInPlaceOf(ctx, req.GetShard(), req.GetNode(), req.GetReplaces())
-		if client.CodeOf(err) == "unknown_field" { // v0.3.0 and older
-			res, err = n.AddVoter(ctx, req.GetShard(), req.GetNode())
-		}
 		return err
 	})
 	if res.GetVoter() || res.GetAckedIndex() > v.acked[req.GetShard()] {

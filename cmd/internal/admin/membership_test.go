@@ -30,15 +30,11 @@ type slowNode struct {
 	revokeErr error
 	revoked   atomic.Value
 
-	statusErr error
-	shardIDs  []uint32
-	modules   []*edgereelv1.ModuleStatus
+	shardIDs []uint32
+	modules  []*edgereelv1.ModuleStatus
 }
 
 func (n *slowNode) Status(ctx context.Context, _ *edgereelv1.StatusRequest) (*edgereelv1.StatusResponse, error) {
-	if n.statusErr != nil {
-		return nil, n.statusErr
-	}
 	if n.mute {
 		<-ctx.Done()
 		return nil, ctx.Err()
@@ -171,7 +167,7 @@ func TestDecommission_SaysIfTheRightsRemain(t *testing.T) {
 			return err
 		})
 		if !strings.Contains(said, "edgereel cluster revoke node c") {
-			t.Errorf("to a cluster of an older release, it says %q", said)
+			t.Errorf("to a cluster of v0.8.0, it says %q", said)
 		}
 	})
 }

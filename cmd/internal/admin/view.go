@@ -37,11 +37,7 @@ func (v View) Shards() []*edgereelv1.ShardStatus {
 func (v View) Heads() map[uint32]uint64 {
 	heads := map[uint32]uint64{}
 	for _, status := range v {
-		ids := slices.Clone(status.GetShardIds())
-		for _, m := range status.GetMembers() {
-			ids = append(ids, m.GetLeads()...) // v0.2.0 does not report shard_ids
-		}
-		for _, id := range ids {
+		for _, id := range status.GetShardIds() {
 			if _, known := heads[id]; !known {
 				heads[id] = 0
 			}
@@ -133,12 +129,12 @@ func (v View) Member(node string) (found *edgereelv1.Member) {
 }
 
 // Draining reports whether a node is running and drained. It prefers the node's own
-// status to what other nodes learned by gossip. known is false if no response has this
-// information, as in a cluster of v0.2.0 nodes.
+// status to what other nodes learned by gossip. known is false if no response lists
+// the node.
 func (v View) Draining(node string) (draining, known bool) {
 	for _, status := range v {
 		for _, m := range status.GetMembers() {
-			if m.GetNode() == node && m.Draining != nil && (!known || status.GetNode() == node) {
+			if m.GetNode() == node && (!known || status.GetNode() == node) {
 				draining, known = m.GetDraining() && m.GetState() == "alive", true
 			}
 		}

@@ -2,7 +2,6 @@ package analyticscmd
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"time"
 
@@ -47,9 +46,6 @@ func (in *instance) timeZones(ctx context.Context, cluster *client.Client) (map[
 		return nil, err
 	}
 	brands, err := cluster.Operator(token).Brands(ctx)
-	if refusal, ok := errors.AsType[*client.Error](err); ok && refusal.Code == "unknown_procedure" {
-		return nil, nil // no time zone can be set while a voter runs v0.2.0
-	}
 	zones := map[string]sqlstore.Zone{}
 	for _, brand := range brands {
 		zones[brand.GetOperator()] = sqlstore.Zone{Name: brand.GetTimeZone(), ChangedAtMS: brand.GetChangedAtMs()}

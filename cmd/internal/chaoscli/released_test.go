@@ -7,10 +7,9 @@ import (
 	"github.com/edgereel/edgereel/testkit/released"
 )
 
-// TestReleased_Verbs checks that every released command and flag still exists.
-func TestReleased_Verbs(t *testing.T) { released.Each(t, checkReleasedVerbs) }
-
-func checkReleasedVerbs(t *testing.T, r released.Release) {
+// TestReleased_Verbs checks that every command and flag of the latest release still exists.
+func TestReleased_Verbs(t *testing.T) {
+	r := released.Latest()
 	noted := released.Recorded(t, r, r.File("verbs.json"), func() []released.Verb {
 		return released.Verbs(released.HelpOf(r.Binary(t, "edgereel-chaos")))
 	})

@@ -25,7 +25,7 @@ type runCommand struct {
 	Scenario string `arg:"" help:"A scenario file, or the name of a built-in scenario."`
 	Out      string `placeholder:"DIR" help:"Directory for the results; it must be new or empty. Defaults to a new one in chaos-results."`
 	Binary   string `placeholder:"FILE" help:"The Edgereel binary to run. By default it is found or built, as described above."`
-	Other    string `placeholder:"FILE" help:"The binary that upgrade faults switch to. Defaults to --binary."`
+	Other    string `placeholder:"FILE" help:"The binary that upgrade faults switch to. Both binaries must be v0.8.0 or newer, because an older cluster cannot roll. Defaults to --binary."`
 	Seed     uint64 `help:"Seed for all random choices; 0 picks a random seed." default:"0"`
 	Times    int    `placeholder:"N" help:"Total number of injections of the repeating faults. Overrides the scenario."`
 	Shards   *int   `placeholder:"N" help:"Number of shards, each with at least one player. Overrides the scenario."`

@@ -22,7 +22,7 @@ const backupPoll = 250 * time.Millisecond
 // backupNow is `edgereel backup now`.
 type backupNow struct {
 	reachFlags
-	Within time.Duration `help:"How long to wait. The uploads continue afterwards." default:"10m" placeholder:"DURATION" name:"timeout" aliases:"within"`
+	Within time.Duration `help:"How long to wait. The uploads continue afterwards." default:"10m" placeholder:"DURATION" name:"timeout"`
 }
 
 func (*backupNow) Help() string {

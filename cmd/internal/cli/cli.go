@@ -50,7 +50,6 @@ type streams struct {
 
 // commands is the command tree. The "group" struct tag sets a command's heading in its
 // parent's help. With the "rare" tag, that help only names the command in its last line.
-// A renamed command keeps its released name in the "aliases" tag.
 type commands struct {
 	Dev   devCommand   `cmd:"" help:"Run a three-region cluster on this machine."`
 	Games gamesCommand `cmd:"" rare:"" help:"List the games."`
@@ -135,7 +134,7 @@ func Main(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io
 	if err = cmp.Or(flags.RefuseEmpty(args), err); err != nil {
 		return report(stderr, &failure{ExitUsage, err}, helpOf(parser.Model.Node, args), false)
 	}
-	err = parser.run(withTarget(ctx, nameOf(parsed.Selected()), stderr), parsed)
+	err = parser.run(withTarget(ctx, parsed.Selected().Path(), stderr), parsed)
 	code = report(std.err, err, "", changed.Load())
 	if isNotFound(err) {
 		if path := defaultClusterOf(parsed); path != "" {

@@ -19,7 +19,7 @@ type clusterGroup struct {
 	Use   clusterUse   `cmd:"" group:"Access:" help:"List your clusters and select the default."`
 	Env   clusterEnv   `cmd:"" group:"Access:" help:"Print shell variables for curl and scripts."`
 
-	Throttled clusterBlocks `cmd:"" aliases:"blocks" rare:"" help:"List or lift the timed blocks of abusive clients."`
+	Throttled clusterBlocks `cmd:"" rare:"" help:"List or lift the timed blocks of abusive clients."`
 
 	Status       clusterStatus       `cmd:"" group:"Members and upgrades:" help:"Show members, voters, versions, leaders and lag."`
 	Invite       clusterInvite       `cmd:"" group:"Members and upgrades:" help:"Create a join token for a new or rebuilt node."`
@@ -31,7 +31,7 @@ type clusterGroup struct {
 	Activate     clusterActivate     `cmd:"" group:"Members and upgrades:" help:"Finalize an upgrade. This prevents rollback."`
 
 	Trust      clusterTrust  `cmd:"" group:"Keys and tokens:" help:"Show certificates, keys, invitations and their history."`
-	IssueToken clusterToken  `cmd:"" aliases:"token" group:"Keys and tokens:" help:"Issue a token for an operator, auditor, admin or studio."`
+	IssueToken clusterToken  `cmd:"" group:"Keys and tokens:" help:"Issue a token for an operator, auditor, admin or studio."`
 	Tokens     clusterTokens `cmd:"" group:"Keys and tokens:" help:"List the tokens that the cluster has issued."`
 	Rotate     clusterRotate `cmd:"" group:"Keys and tokens:" help:"Replace the CA or a key while the cluster runs."`
 	Revoke     clusterRevoke `cmd:"" group:"Keys and tokens:" help:"Revoke a node, a holder's tokens or a token key."`
@@ -106,7 +106,7 @@ type memberReport struct {
 	LoadPercent uint32   `json:"load_percent"`
 	Votes       []uint32 `json:"votes"`              // the shards in which it votes; 0 is the release registry
 	Version     string   `json:"version"`            // empty if it is not known
-	Draining    *bool    `json:"draining,omitempty"` // whether it is running and drained; nodes of v0.2.0 and older do not report it
+	Draining    *bool    `json:"draining,omitempty"` // whether it is running and drained
 	// mayVoteUnseen means that Votes may lack shards of which no replica responded.
 	mayVoteUnseen bool
 }
@@ -135,7 +135,7 @@ type nodeReport struct {
 	Modules     []moduleReport `json:"modules"`
 	// Gaps lists the old operations that the node cannot read.
 	Gaps []gapReport `json:"gaps,omitempty"`
-	// Digests is absent on a node that has just started, or that runs v0.4.0 or older.
+	// Digests is absent on a node that has just started.
 	Digests *digestsReport `json:"digests,omitempty"`
 }
 
@@ -161,7 +161,7 @@ type lagReport struct {
 	Lag          uint64 `json:"lag"` // the number of entries by which the replica is behind
 	// Trouble is the problem that keeps this replica from working, or empty.
 	Trouble string `json:"trouble"`
-	// Load is absent on nodes of v0.2.0 and older.
+	// Load is absent for a brand's auditor, or if the node has just opened the replica.
 	Load *loadReport `json:"load,omitempty"`
 }
 

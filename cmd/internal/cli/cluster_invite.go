@@ -87,7 +87,7 @@ type nodeJoin struct {
 	Out    string        `help:"Directory for the node's files (default: the current one)." default:"." placeholder:"DIR" type:"path"`
 	Listen string        `help:"Listen address (default: the address in the token)." placeholder:"HOST:PORT"`
 	Admin  string        `help:"Address for metrics (default: the next higher port on loopback)." placeholder:"HOST:PORT"`
-	Within time.Duration `help:"Give up after this time." default:"2m" placeholder:"DURATION" name:"timeout" aliases:"within"`
+	Within time.Duration `help:"Give up after this time." default:"2m" placeholder:"DURATION" name:"timeout"`
 	JSON   bool          `help:"Print JSON, see docs/cli-json.md."`
 }
 

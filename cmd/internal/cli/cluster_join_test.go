@@ -8,22 +8,26 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/cmd/internal/admin"
 	"github.com/edgereel/edgereel/cmd/internal/admin/admintest"
 )
 
-// statusNode returns a fixed status. Like v0.2.0, it has no PlacementService.
+// statusNode returns a fixed status. Its cluster has not recorded a placement yet.
 type statusNode struct {
 	edgereelv1connect.UnimplementedClusterServiceHandler
+	edgereelv1connect.UnimplementedPlacementServiceHandler
 
 	status *edgereelv1.StatusResponse
 }
 
 func (n statusNode) Status(context.Context, *edgereelv1.StatusRequest) (*edgereelv1.StatusResponse, error) {
 	return n.status, nil
+}
+
+func (statusNode) GetPlacement(context.Context, *edgereelv1.GetPlacementRequest) (*edgereelv1.GetPlacementResponse, error) {
+	return &edgereelv1.GetPlacementResponse{}, nil
 }
 
 // joinStatus is the status of node a in the cluster of [joinFile].
@@ -77,30 +81,5 @@ func TestClusterJoin_Marks(t *testing.T) {
 		if _, err := prepareJoin(t, statusNode{status: bad}, joinFile(t), nil, ""); err == nil || !strings.Contains(err.Error(), what) {
 			t.Errorf("want %q, got %v", what, err)
 		}
-	}
-}
-
-// v030Node has a recorded placement, and cannot say where a candidate would vote.
-type v030Node struct {
-	statusNode
-	edgereelv1connect.UnimplementedPlacementServiceHandler
-}
-
-func (v030Node) GetPlacement(_ context.Context, req *edgereelv1.GetPlacementRequest) (*edgereelv1.GetPlacementResponse, error) {
-	if req.GetCandidate() != nil {
-		return nil, api.Refuse("unknown_field", "field 1 is unknown")
-	}
-	return &edgereelv1.GetPlacementResponse{Placement: &edgereelv1.Placement{
-		Seq: 1, RegistryVoters: []string{"a", "b", "c"},
-		Shards: []*edgereelv1.ShardPlacement{{Shard: 1, Voters: []string{"a", "c"}}, {Shard: 2, Voters: []string{"a", "b"}}, {Shard: 3, Voters: []string{"a"}}},
-		Hosts:  []*edgereelv1.PlacementHost{{Node: "a", Region: "west"}, {Node: "b", Region: "east"}, {Node: "c", Region: "south"}},
-	}}, nil
-}
-
-// Shard 1 lacks a voter too, but d is in the region of c.
-func TestClusterJoin_FollowsTheServersRuleAtV030(t *testing.T) {
-	join, err := prepareJoin(t, v030Node{statusNode: statusNode{status: joinStatus()}}, joinFile(t), nil, "")
-	if err != nil || !slices.Equal(join.Groups, []uint32{2, 3}) {
-		t.Errorf("the join is %+v, %v", join, err)
 	}
 }

@@ -15,7 +15,7 @@ import (
 // changeFlags are the flags of every command that adds or removes voters.
 type changeFlags struct {
 	reachFlags
-	Within time.Duration `help:"Timeout. Completed steps are kept; run the command again to continue." default:"30m" placeholder:"DURATION" name:"timeout" aliases:"within"`
+	Within time.Duration `help:"Timeout. Completed steps are kept; run the command again to continue." default:"30m" placeholder:"DURATION" name:"timeout"`
 }
 
 // membersReport is the --json output of cluster join and cluster decommission.

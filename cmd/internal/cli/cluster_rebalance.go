@@ -22,7 +22,7 @@ type clusterRebalance struct {
 	Yes       bool              `help:"Carry out the plan." xor:"action"`
 	DryRun    bool              `help:"Only print the plan, or the progress of a running one. Without --yes or --cancel, nothing changes either." xor:"action"`
 	Cancel    bool              `help:"Stop the rebalance that is in progress." xor:"action"`
-	Plan      string            `help:"With --yes, refuse any plan but the one with this ID." placeholder:"ID" name:"plan-id" aliases:"plan"`
+	Plan      string            `help:"With --yes, refuse any plan but the one with this ID." placeholder:"ID" name:"plan-id"`
 	Drain     []string          `help:"Move all votes and data off these voters, and give them no more. To move only leadership, use cluster drain." placeholder:"NODE"`
 	Undrain   []string          `help:"Let these drained voters hold shards again." placeholder:"NODE"`
 	Home      map[uint32]string `help:"Change a shard's home region." mapsep:"," placeholder:"SHARD=REGION"`
@@ -30,7 +30,7 @@ type clusterRebalance struct {
 	Area      map[string]string `help:"Put regions into an area, for good. Repeatable." mapsep:"none" placeholder:"NAME=REGION,..."`
 	Replicas  uint32            `help:"Voters per shard, 3 or 5 (default: as now)." placeholder:"N"`
 	Pause     time.Duration     `help:"Pause between two shards, at most 1h." default:"5s" placeholder:"DURATION"`
-	Within    time.Duration     `help:"Stop waiting after this time. The moves continue." default:"24h" placeholder:"DURATION" name:"timeout" aliases:"within"`
+	Within    time.Duration     `help:"Stop waiting after this time. The moves continue." default:"24h" placeholder:"DURATION" name:"timeout"`
 }
 
 func (*clusterRebalance) Help() string {
@@ -145,13 +145,8 @@ func (c *clusterRebalance) start(ctx context.Context, h *admin.Client) (*rebalan
 // withRebalanceHint replaces the hint of a rejected GetPlacement call with what the whole
 // command needs.
 func withRebalanceHint(err error) error {
-	if call, ok := errors.AsType[*client.Error](err); ok {
-		switch call.Code {
-		case "unknown_procedure":
-			call.Hint = "Upgrade every node, then run edgereel cluster activate."
-		case "wrong_role":
-			call.Hint = "Planning, starting or canceling a rebalance needs the admin role."
-		}
+	if call, ok := errors.AsType[*client.Error](err); ok && call.Code == "wrong_role" {
+		call.Hint = "Planning, starting or canceling a rebalance needs the admin role."
 	}
 	return err
 }

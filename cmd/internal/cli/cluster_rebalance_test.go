@@ -12,15 +12,6 @@ import (
 	"github.com/edgereel/edgereel/cmd/internal/admin/admintest"
 )
 
-func TestRebalance_AsksToUpgradeAnEarlierRelease(t *testing.T) {
-	var said strings.Builder
-	h := admintest.Nodes{"a": statusNode{status: joinStatus()}}.Connect(t, "admin", "a", admin.Options{})
-	_, err := new(clusterRebalance).start(t.Context(), h)
-	if report(&said, err, "", false); !strings.Contains(said.String(), "edgereel cluster activate") {
-		t.Errorf("the error does not say what to do: %s", &said)
-	}
-}
-
 func TestWaiting_SaysHowToActivate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var said, final strings.Builder

@@ -63,7 +63,7 @@ func (c *clusterBlocks) Run(ctx context.Context, std *streams) error {
 	var errs []error
 	for _, n := range cluster.Nodes {
 		blocks, err := c.ask(ctx, cluster, n)
-		if err != nil && client.CodeOf(err) != "unknown_procedure" { // v0.2.0 and older block nobody
+		if err != nil {
 			report.Failed, errs = append(report.Failed, n.Name), append(errs, fmt.Errorf("node %s: %w", n.Name, err))
 		}
 		for _, b := range blocks {

@@ -18,7 +18,7 @@ import (
 type trustFlags struct {
 	reachFlags
 	personFlags
-	Within time.Duration `help:"Timeout. Run the command again to continue." default:"2m" placeholder:"DURATION" name:"timeout" aliases:"within"`
+	Within time.Duration `help:"Timeout. Run the command again to continue." default:"2m" placeholder:"DURATION" name:"timeout"`
 }
 
 // with connects to the cluster and runs the callback with the --timeout. If

@@ -20,7 +20,7 @@ import (
 // rollFlags are the flags shared by cluster upgrade and cluster activate.
 type rollFlags struct {
 	reachFlags
-	Within time.Duration `help:"How long to wait for a node." default:"2m" placeholder:"DURATION" name:"timeout" aliases:"within"`
+	Within time.Duration `help:"How long to wait for a node." default:"2m" placeholder:"DURATION" name:"timeout"`
 }
 
 // roll prepares a rolling upgrade of all members, including edges. restart and check are

@@ -28,15 +28,11 @@ var overview = []struct {
 // printHelp prints a one-screen overview for `edgereel --help`, and kong's usual help for
 // a command.
 func printHelp(options kong.HelpOptions, ctx *kong.Context) error {
-	// kong would print former names beside the current ones, and list every subcommand.
-	// The tree can be trimmed for it, because no command runs after the help.
-	for _, command := range ctx.Model.Leaves(false) {
-		command.Aliases = nil
-	}
 	selected := ctx.Selected()
 	if selected == nil {
 		return printOverview(ctx.Stdout, ctx.Model.Node)
 	}
+	// kong would list every subcommand. The tree can be trimmed, because no command runs after the help.
 	footer := rareCommands(selected)
 	selected.Children = slices.DeleteFunc(selected.Children, isRare)
 	if err := kong.DefaultHelpPrinter(options, ctx); err != nil || footer == "" {
@@ -78,14 +74,11 @@ func rareCommands(group *kong.Node) string {
 	return "Less common: " + strings.Join(names, ", ") + "."
 }
 
-// findCommand returns the deepest command that the arguments select, and its path by
-// current names.
+// findCommand returns the deepest command that the arguments select, and its path.
 func findCommand(root *kong.Node, args []string) (command *kong.Node, path []string) {
 	command = root
 	for _, arg := range args {
-		next := slices.IndexFunc(command.Children, func(child *kong.Node) bool {
-			return child.Name == arg || slices.Contains(child.Aliases, arg)
-		})
+		next := slices.IndexFunc(command.Children, func(child *kong.Node) bool { return child.Name == arg })
 		if next < 0 {
 			break
 		}
@@ -101,18 +94,11 @@ func helpOf(root *kong.Node, args []string) string {
 	return root.Name + " " + strings.Join(append(path, "--help"), " ")
 }
 
-// completeHelp adds what kong leaves out of a command's help: its former names, its flags'
-// aliases, and the defaults that a placeholder hides.
+// completeHelp adds to a command's help the defaults that kong hides behind a placeholder.
 func completeHelp(command *kong.Node) {
-	for _, alias := range command.Aliases {
-		command.Detail += fmt.Sprintf("\n\nThe former name, \"%s %s\", also works.", command.Parent.Path(), alias)
-	}
 	for _, flag := range command.Flags {
 		if flag.Default != "" && flag.PlaceHolder != "" && !strings.Contains(flag.Help, "(default") {
 			flag.Help += " The default is " + flag.Default + "."
-		}
-		for _, alias := range flag.Aliases {
-			flag.Help += " Alias: --" + alias + "."
 		}
 	}
 }

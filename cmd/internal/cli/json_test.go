@@ -2,12 +2,12 @@ package cli
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"flag"
 	"maps"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
@@ -190,17 +190,17 @@ func TestJSON_Golden(t *testing.T) {
 	}
 }
 
+// sectionOfExample names the sections of the examples that are not called as their commands are.
+// The latest release's recording knows an example by its name.
+var sectionOfExample = map[string]string{
+	"cluster-blocks": "cluster-throttled", "cluster-token": "cluster-issue-token", "ledger-round": "ledger-export-round",
+	"operator-verify": "operator-test-wallet", "player-exclude": "player-import-exclusions", "studio-release": "studio-show",
+}
+
 // documented fails for a field, also an inner one, that docs/cli-json.md does not have.
 func documented(t *testing.T, name, document string, golden []byte) {
 	t.Helper()
-	// A golden file keeps the name under which its command was released.
-	anchor := name
-	for _, r := range renamedCommands {
-		if name == strings.ReplaceAll(r.former, " ", "-") {
-			anchor = strings.ReplaceAll(r.current, " ", "-")
-		}
-	}
-	listed := listedFields(document, anchor)
+	listed := listedFields(document, cmp.Or(sectionOfExample[name], name))
 	var value any
 	if err := json.Unmarshal(golden, &value); err != nil {
 		t.Fatal(err)

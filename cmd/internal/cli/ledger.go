@@ -25,7 +25,7 @@ import (
 // ledgerGroup is `edgereel ledger`.
 type ledgerGroup struct {
 	Verify      ledgerVerify `cmd:"" group:"For auditors:" help:"Verify the ledger on every node."`
-	ExportRound ledgerRound  `cmd:"" aliases:"round" group:"For auditors:" help:"Export a round's record or its signed proof."`
+	ExportRound ledgerRound  `cmd:"" group:"For auditors:" help:"Export a round's record or its signed proof."`
 	Watch       ledgerWatch  `cmd:"" group:"For auditors:" help:"Store signed checkpoints, and detect rewritten history."`
 	Follow      ledgerFollow `cmd:"" group:"For auditors:" help:"Print the ledger's events as JSON lines."`
 

@@ -83,7 +83,7 @@ func (l *ledgerRound) saveModule(ctx context.Context, cfg verify.Config, ref str
 		err = download(ctx, cfg.Client.Studio(cfg.Token), r.ModuleDigest, partial, nil)
 	}
 	if call, ok := errors.AsType[*client.Error](err); ok && (call.Code == "unknown_blob" || call.Code == "wrong_role") {
-		call.Hint = "Use the token of an auditor of the whole cluster. The nodes must be newer than v0.4.0."
+		call.Hint = "Use the token of an auditor of the whole cluster."
 	}
 	if err != nil {
 		_ = os.Remove(partial) // it may not exist

@@ -97,9 +97,6 @@ func askCheckpoint(ctx context.Context, c *admin.Client, node string, req *edger
 	}
 	for attempt := 1; ; attempt++ {
 		res, err := caller.GetCheckpoint(ctx, req)
-		if client.CodeOf(err) == "unknown_procedure" {
-			return nil, errors.New("it runs an earlier release: upgrade it")
-		}
 		failed, _ := errors.AsType[*client.Error](err)
 		if failed == nil || failed.RetryAfter == 0 && failed.Code != "unavailable" || attempt == checkpointAttempts ||
 			!wait.For(ctx, min(cmp.Or(failed.RetryAfter, 200*time.Millisecond), verifyStatusTime)) {

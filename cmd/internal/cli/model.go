@@ -54,7 +54,7 @@ func hasFlag(command *kong.Node, name string) bool {
 func waitsForServer(command *kong.Node) bool {
 	run := command.Target.Addr().MethodByName("Run")
 	cancelable := run.IsValid() && run.Type().NumIn() > 0 && run.Type().In(0) == reflect.TypeFor[context.Context]()
-	local := nameOf(command) == "cluster env" // it only reads the cluster file
+	local := command.Path() == "cluster env" // it only reads the cluster file
 	return cancelable && !local && (hasFlag(command, "cluster") || hasFlag(command, "endpoint"))
 }
 

@@ -35,12 +35,10 @@ func TestCommandLine_EveryCallerHasATimeout(t *testing.T) {
 	}
 }
 
-func TestCommandLine_OldAndNewSpellings(t *testing.T) {
+func TestCommandLine_DurationsAndDryRuns(t *testing.T) {
 	const month = 30 * 24 * time.Hour
-	for _, line := range []string{"--timeout 30d --plan-id p --drain a", "--within 720h --plan p --drain a"} {
-		if c := parse(t, "cluster rebalance "+line).commands.Cluster.Rebalance; c.Within != month || c.Plan != "p" || len(c.Drain) != 1 {
-			t.Errorf("%s: %+v", line, c)
-		}
+	if c := parse(t, "cluster rebalance --timeout 30d --plan-id p --drain a").commands.Cluster.Rebalance; c.Within != month || c.Plan != "p" || len(c.Drain) != 1 {
+		t.Errorf("got %+v", c)
 	}
 	if c := parse(t, "wallet statement w --timeout 1m"); c.shared.Timeout != time.Minute {
 		t.Errorf("the timeout is %v", c.shared.Timeout)
@@ -48,7 +46,7 @@ func TestCommandLine_OldAndNewSpellings(t *testing.T) {
 	if got := parse(t, "wallet limits w --session-time 1d").commands.Wallet.Limits.SessionTime; got == nil || *got != 24*time.Hour {
 		t.Errorf("the session time is %v", got)
 	}
-	for _, line := range []string{"cluster blocks", "cluster throttled", "cluster rebalance --dry-run", "cluster recover --config c --to b --dry-run"} {
+	for _, line := range []string{"cluster throttled", "cluster rebalance --dry-run", "cluster recover --config c --to b --dry-run"} {
 		parse(t, line)
 	}
 	if _, err := newCommandLine().Parse(strings.Fields("cluster rebalance --dry-run --yes")); err == nil {

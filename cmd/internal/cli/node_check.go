@@ -25,7 +25,7 @@ func (*nodeGroup) Help() string {
 
 type nodeCheck struct {
 	Config string        `help:"Configuration of the node." required:"" placeholder:"FILE" type:"path"`
-	Wait   time.Duration `help:"How long to wait for other nodes to respond." default:"10s" placeholder:"DURATION" name:"timeout" aliases:"wait"`
+	Wait   time.Duration `help:"How long to wait for other nodes to respond." default:"10s" placeholder:"DURATION" name:"timeout"`
 	JSON   bool          `help:"Print JSON, see docs/cli-json.md."`
 }
 

@@ -2,11 +2,9 @@ package cli
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"os"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -14,7 +12,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/node/brands/brandfile"
 )
 
@@ -28,7 +25,7 @@ type operatorGroup struct {
 	Jackpots  jackpotsGroup  `cmd:"" group:"Brands:" help:"List and adjust the pots of progressive jackpots."`
 	Access    operatorAccess `cmd:"" group:"Brands:" help:"Show or change an operator's signing keys and allowed networks."`
 
-	TestWallet operatorVerify    `cmd:"" aliases:"verify" group:"Seamless wallets:" help:"Test a casino's wallet server for use as a seamless wallet."`
+	TestWallet operatorVerify    `cmd:"" group:"Seamless wallets:" help:"Test a casino's wallet server for use as a seamless wallet."`
 	Outbox     operatorOutbox    `cmd:"" group:"Seamless wallets:" help:"List the transactions that a casino's wallet has not acknowledged."`
 	Settle     operatorSettle    `cmd:"" group:"Seamless wallets:" help:"End an outbox item that cannot be delivered, with two approvers."`
 	Reconcile  operatorReconcile `cmd:"" group:"Seamless wallets:" help:"Compare a casino's transaction file with the ledger."`
@@ -198,7 +195,7 @@ func (r reachFlags) setBrand(ctx context.Context, std *streams, req *edgereelv1.
 		return err
 	}
 	defer closeClient(c)
-	res, err := sendBrandChange(ctx, c.Operator(file.OperatorToken), req)
+	res, err := c.Operator(file.OperatorToken).SetBrand(ctx, req)
 	if err != nil {
 		return err
 	}
@@ -220,53 +217,6 @@ func (r reachFlags) setBrand(ctx context.Context, std *streams, req *edgereelv1.
 		}
 	}
 	return err
-}
-
-// sendBrandChange uses SetOperator if that can express the change, because nodes of v0.2.0
-// serve it too.
-func sendBrandChange(ctx context.Context, as *client.Operator, req *edgereelv1.SetBrandRequest) (*edgereelv1.SetBrandResponse, error) {
-	rest := proto.CloneOf(req)
-	rest.Operator, rest.Reason, rest.Jurisdiction, rest.MinCycleMs, rest.SecondApprover = "", "", nil, nil, nil
-	if proto.Size(rest) > 0 {
-		// A large file turns off more keys than a request can list, so name only those that the node asks for.
-		allowed := req.GetAllowRemoval()
-		req.AllowRemoval = nil
-		res, err := as.SetBrand(ctx, req)
-		if client.CodeOf(err) == "invalid" {
-			refusal := err.Error()
-			if req.AllowRemoval = slices.DeleteFunc(allowed, func(name string) bool { return !strings.Contains(refusal, name) }); len(req.GetAllowRemoval()) > 0 {
-				res, err = as.SetBrand(ctx, req)
-			}
-		}
-		if client.CodeOf(err) == "unknown_field" && req.GetJackpots().GetRemoveDisplayNames() { // v0.6.0 removes them anyway
-			req.Jackpots.RemoveDisplayNames = false
-			res, err = as.SetBrand(ctx, req)
-		}
-		if err == nil && len(res.GetBrand().GetCurrencies()) < len(req.GetCurrencies()) {
-			return nil, errors.New("the currency was not set, because the node is too old: upgrade every node, and run the command again")
-		}
-		if err == nil && changesLanguage(req) && len(res.GetPositions()) > 0 { // the node has ignored the language, and asked the shards
-			return nil, errNoLanguages
-		}
-		if err == nil && dropsVersion8Keys(req, res.GetBrand()) {
-			return nil, errors.New("the change was stored without its jackpots, version and game_switch_ms keys, because the node is too old: finish the upgrade, and run the command again")
-		}
-		return res, err
-	}
-	res, err := as.SetOperator(ctx, &edgereelv1.SetOperatorRequest{
-		Operator: req.GetOperator(), Reason: req.GetReason(), Jurisdiction: req.Jurisdiction, MinCycleMs: req.MinCycleMs, SecondApprover: req.SecondApprover,
-	})
-	return &edgereelv1.SetBrandResponse{Positions: res.GetPositions()}, err
-}
-
-// dropsVersion8Keys reports whether a node has ignored the fields that v0.4.0 does not know.
-func dropsVersion8Keys(req *edgereelv1.SetBrandRequest, stored *edgereelv1.Brand) bool {
-	hasPins := func(c *edgereelv1.Catalogue) bool {
-		return slices.ContainsFunc(c.GetGames(), func(g *edgereelv1.CatalogueGame) bool { return g.GetVersion() != "" })
-	}
-	return hasPins(req.GetCatalogue()) && !hasPins(stored.GetCatalogue()) ||
-		len(req.GetJackpots().GetPools()) > 0 && len(stored.GetJackpots()) == 0 ||
-		req.GetProfile().GetGameSwitchMs() != 0 && stored.GetProfile().GetGameSwitchMs() == 0
 }
 
 func readBrandFile[T any](path string, read func(io.Reader) (*T, error)) (*T, error) {

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"strings"
@@ -11,8 +10,6 @@ import (
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/web/languages"
 )
-
-var errNoLanguages = errors.New("the node is too old for language files: upgrade every node, and run the command again")
 
 // languageFlags are the flags of operator set that change a language.
 type languageFlags struct {
@@ -48,9 +45,6 @@ func (o *operatorShow) printLanguage(ctx context.Context, out io.Writer, as *cli
 	text, err := as.LanguageFile(ctx, o.Operator, o.Language)
 	if err != nil {
 		return err
-	}
-	if text == "" {
-		return errNoLanguages
 	}
 	_, err = fmt.Fprintln(out, text)
 	return err

@@ -29,7 +29,7 @@ func TestOperatorVerify_SaysWhatItDidNotTest(t *testing.T) {
 		{expired, live, 10, "The wallet fails. Not tested: bet; "},
 		{live, live, 2, "--expired-token must differ"},
 	} {
-		code, out, errs := mainRun(t, "operator", "verify", "--url", at.URL, "--key-file", at.KeyFile, "--call-timeout", "1m",
+		code, out, errs := mainRun(t, "operator", "test-wallet", "--url", at.URL, "--key-file", at.KeyFile, "--call-timeout", "1m",
 			"--player", "anna", "--casino-token", test.live, "--expired-token", test.expired)
 		if wantTexts(t, out+errs, test.want); code != test.code || casino.BalanceMinor(live) != 10_000 {
 			t.Errorf("the exit code is %d, want %d, and the balance is %d", code, test.code, casino.BalanceMinor(live))

@@ -21,7 +21,7 @@ type playerGroup struct {
 	Block            playerBlock   `cmd:"" help:"Block a player in all their wallets, immediately."`
 	Unblock          playerUnblock `cmd:"" help:"Lift a player's block."`
 	Blocks           playerBlocks  `cmd:"" help:"List a player's blocks."`
-	ImportExclusions playerExclude `cmd:"" aliases:"exclude" help:"Load a list of self-excluded players."`
+	ImportExclusions playerExclude `cmd:"" help:"Load a list of self-excluded players."`
 	Erase            playerErase   `cmd:"" help:"Close a player's wallets and remove the link to the player, permanently."`
 }
 

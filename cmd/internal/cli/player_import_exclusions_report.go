@@ -89,8 +89,7 @@ func (l *exclusionList) verdict(allowSimilar bool) error {
 	if !allowSimilar && slices.ContainsFunc(l.doubts, doubtfulID.probablyChanged) {
 		return errVerdict
 	}
-	// A v0.4.0 node cannot compare ids, and scripts must keep working until it is upgraded.
-	if l.notCompared == nil || client.CodeOf(l.notCompared) == "unknown_procedure" {
+	if l.notCompared == nil {
 		return nil
 	}
 	if slices.ContainsFunc(l.players, func(p listedPlayer) bool { return p.noWallet }) {

@@ -52,7 +52,7 @@ func (p *playerExclude) exclude(ctx context.Context, std *streams, operator *cli
 }
 
 // sendList repeats the block for each player whom the list's response does not confirm. That
-// returns the cause, and also works with nodes up to v0.5.0, which know no lists.
+// returns the cause.
 func (e *excluder) sendList(ctx context.Context, players []listedPlayer) error {
 	req := proto.CloneOf(e.block)
 	for _, player := range players {

@@ -20,11 +20,9 @@ func TestConfirmExclusion(t *testing.T) {
 }
 
 func TestExclusionList_SaysWhenItWasNotCompared(t *testing.T) {
-	for code, want := range map[string]error{"unavailable": errUnproved, "unknown_procedure": nil} {
-		list := newExclusionList([]string{"77001"}, make([]*edgereelv1.PlayerMatch, 1), &client.Error{Code: code, Err: errors.New(code)})
-		list.players[0].noWallet = true
-		if err := list.verdict(false); !errors.Is(err, want) || list.report(false).NotCompared == "" {
-			t.Errorf("%s: got %v and %+v", code, err, list.report(false))
-		}
+	list := newExclusionList([]string{"77001"}, make([]*edgereelv1.PlayerMatch, 1), &client.Error{Code: "unavailable", Err: errors.New("no leader")})
+	list.players[0].noWallet = true
+	if err := list.verdict(false); !errors.Is(err, errUnproved) || list.report(false).NotCompared == "" {
+		t.Errorf("got %v and %+v", err, list.report(false))
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"os"
 	"path/filepath"
-	"reflect"
 	"strings"
 	"testing"
 
@@ -12,41 +11,66 @@ import (
 	"github.com/edgereel/edgereel/testkit/tier"
 )
 
-// TestReleased_Verbs checks that every released command and flag still exists.
-func TestReleased_Verbs(t *testing.T) {
-	tier.CI(t)
-	printed := map[string]string{} // each call builds the whole command line, and the releases share most verbs
-	help := func(verb ...string) string {
-		name := strings.Join(verb, " ")
-		if printed[name] == "" {
-			var out bytes.Buffer
-			Main(t.Context(), append(verb, "--help"), strings.NewReader(""), &out, &out)
-			printed[name] = out.String()
-		}
-		return printed[name]
+// removedFlags lists the flags of the latest release that are gone, with the reasons.
+func removedFlags() map[string]string {
+	reasons := map[string]string{
+		"report large-wins: no --min-win-minor=":         "it was the former name of --min-win",
+		"studio simulate: no --resume=":                  "it was the former name of --checkpoint",
+		"node check: no --wait=":                         "it was the former name of --timeout",
+		"cluster rebalance: no --plan=":                  "it was the former name of --plan-id",
+		"studio import stake-engine: no --no-unit-stake": "only clusters of v0.2.0 needed it",
 	}
-	released.Each(t, func(t *testing.T, r released.Release) { checkReleasedVerbs(t, r, help) })
+	for _, verb := range []string{
+		"ledger retention set", "ledger retention hold", "ledger retention release", "ledger write-off",
+		"studio canary", "studio promote", "studio rollback", "studio retire", "node join", "backup now",
+		"cluster invite", "cluster join", "cluster rebalance", "cluster decommission", "cluster upgrade",
+		"cluster activate", "cluster issue-token", "cluster rotate", "cluster revoke",
+	} {
+		reasons[verb+": no --within="] = "it was the former name of --timeout"
+	}
+	return reasons
 }
 
-func checkReleasedVerbs(t *testing.T, r released.Release, help released.Help) {
+// TestReleased_Verbs checks that every command and flag of the latest release still exists.
+func TestReleased_Verbs(t *testing.T) {
+	tier.CI(t)
+	r := released.Latest()
+	help := func(verb ...string) string {
+		var out bytes.Buffer
+		Main(t.Context(), append(verb, "--help"), strings.NewReader(""), &out, &out)
+		return out.String()
+	}
 	noted := released.Recorded(t, r, filepath.Join("../../edgereel", r.File("verbs.json")), func() []released.Verb {
 		return released.Verbs(released.HelpOf(r.Program(t)))
 	})
 	if len(noted) < 30 {
 		t.Errorf("only %d verbs", len(noted))
 	}
-	accepted := map[released.Release]map[string]string{released.V010: {
-		"node: 1 to 1 arguments in place of 0 to 0": "it has verbs of its own, of which run may be left out",
-		"node: no --config=":                        "it is a flag of run",
-	}}
-	released.Judge(t, released.VerbDifferences(noted, help), accepted[r])
+	released.Judge(t, released.VerbDifferences(noted, help), removedFlags())
 }
 
-// TestReleased_JSON checks that --json output still has every released field. It
-// compares the examples, which TestJSON_Golden keeps up to date.
-func TestReleased_JSON(t *testing.T) { released.Each(t, checkReleasedJSON) }
+// A script with a removed spelling must stop, and must not run another command or flag.
+func TestReleased_RemovedSpellingsAreUsageErrors(t *testing.T) {
+	tier.CI(t)
+	refused := func(line, want string) {
+		t.Helper()
+		if code, _, said := mainRun(t, strings.Fields(line)...); code != ExitUsage || !strings.Contains(said, want) {
+			t.Errorf("%s exits with %d and does not say %q: %s", line, code, want, said)
+		}
+	}
+	for _, command := range []string{"cluster blocks", "cluster token", "ledger round", "operator verify", "player exclude", "studio release"} {
+		refused(command, "unexpected argument "+strings.Fields(command)[1])
+	}
+	for difference := range removedFlags() {
+		verb, flag, _ := strings.Cut(difference, ": no ")
+		refused(verb+" "+strings.Replace(flag, "=", " 1", 1), "unknown flag "+strings.TrimSuffix(flag, "="))
+	}
+}
 
-func checkReleasedJSON(t *testing.T, r released.Release) {
+// TestReleased_JSON checks that --json output still has every field of the latest release.
+// It compares the examples, which TestJSON_Golden keeps up to date.
+func TestReleased_JSON(t *testing.T) {
+	r := released.Latest()
 	noted := released.Recorded(t, r, filepath.Join("../../edgereel", r.File("json.json")), func() map[string]any {
 		shapes := map[string]any{}
 		for name, example := range examples(t, filepath.Join(r.Source(t), "cmd/edgereel/testdata/json")) {
@@ -82,42 +106,4 @@ func examples(t *testing.T, folder string) map[string]any {
 		all[strings.TrimSuffix(filepath.Base(path), ".json")] = released.Decode(t, content)
 	}
 	return all
-}
-
-// renamedCommands lists each renamed command with valid arguments.
-var renamedCommands = []struct{ former, current, args string }{
-	{"cluster blocks", "cluster throttled", "--lift-all"},
-	{"cluster token", "cluster issue-token", "ann --role auditor"},
-	{"ledger round", "ledger export-round", exampleWallet + "-41"},
-	{"operator verify", "operator test-wallet", "--url http://127.0.0.1 --key-file cli.go --player ann --casino-token t"},
-	{"player exclude", "player import-exclusions", "- --until forever --reason register"},
-	{"studio release", "studio show", "comet-spins@1.0.0"},
-}
-
-// Both names must select the same command with the same values, which gives them the same
-// JSON and exit codes. The end-to-end tests run the former names against clusters.
-func TestReleased_FormerNames(t *testing.T) {
-	tier.CI(t)
-	for _, r := range renamedCommands {
-		var selected []any
-		for _, name := range []string{r.former, r.current} {
-			parsed, err := newCommandLine().Parse(strings.Fields(name + " " + r.args + " --json"))
-			if err != nil {
-				t.Fatalf("%s: %v", name, err)
-			}
-			selected = append(selected, parsed.Selected().Target.Interface())
-		}
-		if !reflect.DeepEqual(selected[0], selected[1]) {
-			t.Errorf("%s runs %#v, but %s runs %#v", r.former, selected[0], r.current, selected[1])
-		}
-		help := outputOf(t, strings.Fields(r.former+" --help")...)
-		if !strings.HasPrefix(help, "Usage: edgereel "+r.current+" ") || !strings.Contains(help, `"`+r.former+`"`) {
-			t.Errorf("the help of %s lacks one of its names:\n%s", r.former, help)
-		}
-		var out bytes.Buffer
-		code := Main(t.Context(), strings.Fields(r.former+" --nonsense"), nil, &out, &out)
-		if code != ExitUsage || !strings.Contains(out.String(), "edgereel "+r.current+" --help") {
-			t.Errorf("%s --nonsense: exit code %d: %s", r.former, code, &out)
-		}
-	}
 }

@@ -189,7 +189,7 @@ func (c *reportRTP) Run(ctx context.Context, std *streams) error {
 type reportLargeWins struct {
 	periodFlags
 	gameFilterFlag
-	MinWinMinor int64  `help:"Only wins of at least N minor units. It needs --currency." placeholder:"N" name:"min-win" aliases:"min-win-minor"`
+	MinWinMinor int64  `help:"Only wins of at least N minor units. It needs --currency." placeholder:"N" name:"min-win"`
 	Limit       uint32 `help:"Wins to list for each currency, at most 1000." default:"20"`
 }
 

@@ -32,7 +32,7 @@ func (c *reportJackpots) Run(ctx context.Context, std *streams) error {
 }
 
 // addJackpots prints the pots at the end of a day, or now if it is empty. It only warns if they
-// cannot be read, as when a node or the service still runs v0.4.0.
+// cannot be read.
 func (c *reportLiability) addJackpots(ctx context.Context, r *reportRun, day string) error {
 	day = cmp.Or(day, "today")
 	res, err := r.GetJackpotReport(ctx, &edgereelv1.GetJackpotReportRequest{Filter: &edgereelv1.ReportFilter{FromDay: day, ToDay: day, Operator: c.Operator, Currency: c.Currency}})

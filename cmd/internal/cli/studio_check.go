@@ -87,7 +87,7 @@ func (s *studioCheck) fetch(ctx context.Context, std *streams, name releaseName,
 		show.Tell(&edgereelv1.PushResponse{Stage: "download", Done: done, Total: total})
 	})
 	if call, ok := errors.AsType[*client.Error](err); ok && call.Code == "unknown_blob" {
-		call.Hint = "Use the token of an administrator, of an auditor of the whole cluster or of the game's own studio. The release must have been in play, and the nodes must be newer than v0.3.0."
+		call.Hint = "Use the token of an administrator, of an auditor of the whole cluster or of the game's own studio. The release must have been in play."
 	}
 	if err != nil {
 		return nil, fmt.Errorf("download the module of %s: %w", name, err)

@@ -74,7 +74,6 @@ func TestStudio_ImportsStakeEngine(t *testing.T) {
 		{"check " + file + " --par " + sheet + " --rounds 2000", "copper-well"},
 		{"try " + file, "copper-well"},
 		{"try " + file + " --stake 3 --until x=1", "4.5"},
-		{"import stake-engine " + published(t, "1,9,0\n2,3,150\n") + " --id copper-well --no-unit-stake --out " + file, "stakes in multiples of 2"},
 	} {
 		if code, out, errs := studioRun(t, strings.Fields(c.args)...); code != ExitOK || !strings.Contains(out, c.says) {
 			t.Errorf("studio %s ends with %d and does not say %q:\n%s%s", c.args, code, c.says, out, errs)

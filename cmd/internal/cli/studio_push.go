@@ -21,7 +21,7 @@ import (
 type releaseCommands struct {
 	Push     studioPush          `cmd:"" group:"Release to a cluster:" help:"Upload a module for the cluster to check."`
 	Releases studioReleases      `cmd:"" group:"Release to a cluster:" help:"List the releases."`
-	Show     studioRelease       `cmd:"" aliases:"release" group:"Release to a cluster:" help:"Show a release, its history and where it runs."`
+	Show     studioRelease       `cmd:"" group:"Release to a cluster:" help:"Show a release, its history and where it runs."`
 	Report   studioReportCommand `cmd:"" group:"Release to a cluster:" help:"Show the report of a release's checks."`
 	Approve  studioApprove       `cmd:"" group:"Release to a cluster:" help:"Approve a release that someone else pushed."`
 	Reject   studioReject        `cmd:"" group:"Release to a cluster:" help:"Decline a release, or stop its check."`

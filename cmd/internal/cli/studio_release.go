@@ -59,7 +59,7 @@ type moveFlags struct {
 // waitFlags let a command wait until every shard has applied a release's new state.
 type waitFlags struct {
 	Wait   bool          `help:"Wait until every shard has applied the change, and print progress."`
-	Within time.Duration `help:"Give up after this time. With --wait, it limits only the wait for the shards." default:"1m" placeholder:"DURATION" name:"timeout" aliases:"within"`
+	Within time.Duration `help:"Give up after this time. With --wait, it limits only the wait for the shards." default:"1m" placeholder:"DURATION" name:"timeout"`
 }
 
 type (
@@ -224,8 +224,8 @@ func follows(s *edgereelv1.ShardRelease, asked *edgereelv1.MoveReleaseRequest) b
 
 // neverPlayed reports whether a release was retired without ever being a canary or
 // live. In that case, await accepts a response that lists no shards as success. For
-// other releases an empty list proves nothing, because a v0.1.0 node omits the shards
-// that did not respond.
+// other releases an empty list proves nothing, because a shard may still offer the
+// release.
 func neverPlayed(r *edgereelv1.Release) bool {
 	return r.GetState() == "retired" && !slices.ContainsFunc(r.GetHistory(), func(s *edgereelv1.ReleaseStep) bool {
 		return s.GetState() == "canary" || s.GetState() == "live"

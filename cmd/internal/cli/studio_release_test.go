@@ -42,7 +42,7 @@ func TestMove_WaitsForSilentShard(t *testing.T) {
 	})
 }
 
-// listsNoShard is a node of v0.1.0 whom no shard's leader answers.
+// listsNoShard is a node that no shard's leader answers.
 type listsNoShard struct{ release *edgereelv1.Release }
 
 func (l listsNoShard) Release(context.Context, string, string) (*edgereelv1.GetReleaseResponse, error) {

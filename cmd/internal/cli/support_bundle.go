@@ -148,8 +148,6 @@ func (s *supportBundle) profiles(ctx context.Context, cluster *admin.Client, b *
 		switch what := "the profiles of " + n.Name; {
 		case client.CodeOf(errs[i]) == "wrong_role":
 			b.Lacks(what, errors.New("they require an administrator's token"))
-		case client.CodeOf(errs[i]) == "unknown_procedure":
-			b.Lacks(what, errors.New("it runs v0.5.0 or older"))
 		case errs[i] != nil:
 			b.Lacks(what, errs[i])
 		}

@@ -8,8 +8,6 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/alecthomas/kong"
-
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
 )
 
@@ -32,14 +30,6 @@ type targetNotice struct {
 }
 
 type targetKey struct{}
-
-// nameOf returns a command's full name without its aliases.
-func nameOf(command *kong.Node) string {
-	if command == nil || command.Parent == nil {
-		return ""
-	}
-	return strings.TrimSpace(nameOf(command.Parent) + " " + command.Name)
-}
 
 // withTarget prepares the context of a command, such as "wallet deposit", for confirmTarget.
 func withTarget(ctx context.Context, command string, stderr io.Writer) context.Context {

@@ -184,7 +184,7 @@ func TestReadOnly_NamesCommands(t *testing.T) {
 	commands := newCommandLine().Model.Leaves(true)
 	for _, name := range readOnly {
 		if !slices.ContainsFunc(commands, func(c *kong.Node) bool {
-			return hasFlag(c, "cluster") && (nameOf(c) == name || nameOf(c.Parent) == name)
+			return hasFlag(c, "cluster") && (c.Path() == name || c.Parent.Path() == name)
 		}) {
 			t.Errorf("%q is not a command that connects to a cluster", name)
 		}

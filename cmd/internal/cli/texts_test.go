@@ -149,9 +149,7 @@ func names(node *kong.Node, words []string) error {
 		if len(node.Children) == 0 {
 			continue
 		}
-		next := slices.IndexFunc(node.Children, func(child *kong.Node) bool {
-			return child.Name == word || slices.Contains(child.Aliases, word)
-		})
+		next := slices.IndexFunc(node.Children, func(child *kong.Node) bool { return child.Name == word })
 		if next < 0 {
 			return fmt.Errorf("%s has no command %s", node.FullPath(), words[i])
 		}

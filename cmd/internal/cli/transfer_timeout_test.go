@@ -6,7 +6,7 @@ import (
 )
 
 func TestTransferTimeout_IsFixedOnlyIfGiven(t *testing.T) {
-	for flag, want := range map[string]bool{"--json": false, "--timeout=30m": true, "--within=1m": true} {
+	for flag, want := range map[string]bool{"--json": false, "--timeout=30m": true} {
 		parsed, err := newCommandLine().Parse([]string{"cluster", "join", "--config", "model.go", flag})
 		if err != nil {
 			t.Fatal(err)

@@ -131,7 +131,7 @@ func (w *walletShow) Run(ctx context.Context, std *streams) error {
 func lastRound(ctx context.Context, o *client.Operator, wallet string) string {
 	page, err := o.GetStatement(ctx, &edgereelv1.GetStatementRequest{Wallet: wallet, Limit: 100, NewestFirst: true})
 	if err != nil {
-		return "" // v0.1.0 nodes do not serve statements
+		return ""
 	}
 	for _, line := range page.GetLines() {
 		if line.GetRound() != "" {

@@ -25,9 +25,6 @@ type roundCheckReport struct {
 }
 
 func newPlayCheckReport(check *edgereelv1.PlayCheck) *playCheckReport {
-	if check == nil {
-		check = &edgereelv1.PlayCheck{Verdict: "unknown", Summary: "Whether the player can play is unknown, because a node is too old to check it."}
-	}
 	r := &playCheckReport{check.GetVerdict(), check.GetSummary(), []roundCheckReport{}, append([]string{}, check.GetUnchecked()...)}
 	for _, line := range check.GetRounds() {
 		r.Rounds = append(r.Rounds, roundCheckReport{

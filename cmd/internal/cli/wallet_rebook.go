@@ -124,7 +124,7 @@ func (r *rebookReport) findDue(ctx context.Context, operator *client.Operator, r
 			r.Booked++
 			due[p.Wallet] = append(due[p.Wallet], p)
 		case state == edgereelv1.TransactionState_TRANSACTION_STATE_NEVER_SEEN || cmp.Or(found[i].GetWallet(), p.Wallet) != p.Wallet:
-			return nil, fmt.Errorf("line %d: this cluster has no undone payment %q in that wallet: check --cluster and that its nodes are newer than v0.4.0, and if a spreadsheet has changed the id, import the column as text", p.Line, p.TransactionID)
+			return nil, fmt.Errorf("line %d: this cluster has no undone payment %q in that wallet: check --cluster, and if a spreadsheet has changed the id, import the column as text", p.Line, p.TransactionID)
 		case state == edgereelv1.TransactionState_TRANSACTION_STATE_CANCELLED:
 			r.Cancelled++
 		default:

@@ -106,13 +106,9 @@ func newOperationReport(l *edgereelv1.StatementLine) *operationReport {
 	if l == nil {
 		return nil
 	}
-	amountMinor := l.GetAmountMinor()
-	if amountMinor == 0 && l.GetTransactionId() != "" {
-		amountMinor = l.GetChangeMinor() // nodes up to v0.2.0 report only the change
-	}
 	return &operationReport{
 		CarryChangeFraction: l.GetCarryChangeFraction(),
-		AmountMinor:         amountMinor, PaidMinor: l.GetPaidMinor(), GrantID: l.GetGrantId(), FreeStakeMinor: l.GetFreeStakeMinor(), CappedMinor: l.GetCappedMinor(),
+		AmountMinor:         l.GetAmountMinor(), PaidMinor: l.GetPaidMinor(), GrantID: l.GetGrantId(), FreeStakeMinor: l.GetFreeStakeMinor(), CappedMinor: l.GetCappedMinor(),
 		WalletSeq: l.GetWalletSeq(), TimeMS: l.GetTimeMs(), Kind: l.GetKind(), ChangeMinor: l.GetChangeMinor(), BalanceMinor: l.GetBalanceMinor(),
 		HeldMinor: l.GetHeldMinor(), DebtMinor: l.GetDebtMinor(), CostMinor: l.GetCostMinor(), WinMinor: l.GetWinMinor(),
 		Transaction: l.GetTransactionId(), OriginalTransaction: l.GetOriginalTransactionId(), Game: l.GetGame(), Session: l.GetSession(),

@@ -73,7 +73,7 @@ func (c *cursor) advance(word string) {
 		c.enterDefault()
 		c.pending = c.flagWithValue(word)
 	default:
-		named := func(n *kong.Node) bool { return n.Name == word || slices.Contains(n.Aliases, word) }
+		named := func(n *kong.Node) bool { return n.Name == word }
 		if i := slices.IndexFunc(c.command.Children, named); i >= 0 {
 			c.command = c.command.Children[i]
 		} else {

@@ -34,10 +34,7 @@ func readBackup(ctx context.Context, c *admin.Client, node string) (*edgereelv1.
 		return nil, err
 	}
 	res, err := caller.GetBackup(ctx, &edgereelv1.GetBackupRequest{})
-	switch client.CodeOf(err) {
-	case "unknown_procedure":
-		return &edgereelv1.GetBackupResponse{}, nil // v0.2.0 makes no backups
-	case "not_here":
+	if client.CodeOf(err) == "not_here" {
 		return nil, nil // an edge
 	}
 	return res, err
@@ -94,7 +91,7 @@ func reviewBackup(nodes []Node) *backupReview {
 			without = append(without, n.Name)
 		}
 	}
-	const configure = "set backup.target and backup.recipients on every voter, which needs v0.3.0 or later; see docs/operate/backup.md"
+	const configure = "set backup.target and backup.recipients on every voter; see docs/operate/backup.md"
 	if len(r.clocksMS) == 0 {
 		if len(without) > 0 {
 			r.notes = append(r.notes, finding.Warn("backup", "none is configured: if all voters' disks are lost, so is the ledger", configure))

@@ -19,7 +19,7 @@ func TestSupportBundle_OnlyAdministratorsGetProfiles(t *testing.T) {
 		}
 		c.match(bundle(), "nodes/us-1/heap.pprof", "nodes/eu-edge/goroutine.pprof", "!cpu.pprof", "!the profiles of")
 		c.want(2, "between 0s and 1m", "support-bundle --cpu-profile 2m")
-		c.want(0, "", "cluster token kim --role auditor --all-brands --person ann --into "+c.file)
+		c.want(0, "", "cluster issue-token kim --role auditor --all-brands --person ann --into "+c.file)
 		c.match(bundle(), "!pprof", "nodes/us-1/status.json", "the profiles of us-1: they require an administrator")
 	})
 }

@@ -26,7 +26,7 @@ func (c *cluster) capacity() {
 	}
 }
 
-// readings returns none for an edge, and for v0.7.0 or older.
+// readings returns none for an edge.
 func (m *Metrics) readings(ceiling capacity.Ceiling) (readings []capacity.Reading) {
 	if m == nil {
 		return nil

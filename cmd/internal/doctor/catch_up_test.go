@@ -9,7 +9,7 @@ import (
 )
 
 func TestDiagnose_ALaggingVoter(t *testing.T) {
-	const olderTrouble = health.Stalled + ", 900 operations behind: check this node's disk and log, and restart the node if this continues"
+	const trouble = health.Stalled + ", 900 operations behind: check this node's disk and log, and restart the node if this continues"
 	losing := &edgereelv1.CatchUp{BehindEntries: 900, Gained: -50, ObservedMs: 20_000}
 	for name, c := range map[string]struct {
 		progress        *edgereelv1.CatchUp
@@ -23,12 +23,12 @@ func TestDiagnose_ALaggingVoter(t *testing.T) {
 		"a slow disk":        {progress: losing, slowDisk: true, says: "not gaining", do: "disk is slow"},
 		"not applying":       {progress: &edgereelv1.CatchUp{BehindEntries: 900, ReceivedEntries: 890, ObservedMs: 20_000}, says: "not gaining", do: "CPU"},
 		"a stuck snapshot":   {progress: &edgereelv1.CatchUp{BehindEntries: 900, SnapshotBytes: 5e6, SnapshotRemainingBytes: 4e6, ObservedMs: 20_000}, says: "2.0 of 10.0 MB of snapshots sent; it is not gaining", do: "bandwidth"},
-		"a leader of v0.5.0": {says: "does not report whether it is gaining", do: "links"},
+		"no measurement yet": {says: "does not report whether it is gaining", do: "links"},
 	} {
 		nodes := healthy(t)
 		for i, shard := range nodes[0].Status.GetShards() {
-			shard.Health.Voters[2].Problem, shard.Health.Voters[2].CatchUp = olderTrouble, c.progress
-			nodes[2].Status.Shards[i].Trouble = olderTrouble
+			shard.Health.Voters[2].Problem, shard.Health.Voters[2].CatchUp = trouble, c.progress
+			nodes[2].Status.Shards[i].Trouble = trouble
 		}
 		nodes[0].Status.Links = []*edgereelv1.MeshLink{{Peer: "ap", RoundTripUs: 130_000, SentPackets: 1000, LostPackets: 40, Lossy: c.lossy}}
 		if c.slowDisk {
@@ -41,7 +41,7 @@ func TestDiagnose_ALaggingVoter(t *testing.T) {
 	}
 }
 
-func TestLinkNotes_AnOlderNodeIsUnknown(t *testing.T) {
+func TestLinkNotes_ANodeWithoutFiguresIsUnknown(t *testing.T) {
 	nodes := healthy(t)
 	nodes[0].Status.Links = []*edgereelv1.MeshLink{{Peer: "us", RoundTripUs: 80_000, SentPackets: 1000}}
 	if notes := LinkNotes(nodes); len(notes) != 3 || notes[0].Says != "to us 80.0 ms, loss >= 0.00%, 0.0 Mbit/s" || notes[1].Says != "unknown" {

@@ -34,7 +34,7 @@ func Diagnose(nodes []Node, revoked []string) []finding.Finding {
 	for _, look := range []func(){
 		c.access, c.lookups, c.mtu, c.cutOffAreas, c.unreachableAreas, c.waitingProcesses, c.silence, c.addresses, c.copies, c.unseenShards, c.certificates, c.keyProviders, c.files, c.outside, c.rotations, c.clocks, c.shardTime, c.disks, c.engines, c.links, c.packetLoss, c.leaders, c.replicas,
 		c.voters, c.voterLinks, c.nonVoters, c.history, c.proofs, c.rebalance, c.voterCounts, c.regions, c.drained,
-		c.modules, c.games, c.rtpAlarms, c.seamlessWallets, c.builds, c.refusals, c.connectionLimits, c.backup, c.unchecked, c.unjudged,
+		c.modules, c.games, c.rtpAlarms, c.seamlessWallets, c.builds, c.refusals, c.connectionLimits, c.backup, c.unchecked,
 	} {
 		look()
 	}

@@ -173,7 +173,6 @@ func TestDiagnose(t *testing.T) {
 		{"a replica that is behind", func(_ *testing.T, n []Node) {
 			n[0].Status.Shards[0].Health.Voters[2].Problem = "5000 entries behind"
 		}, "node ap", "in shard 1: 5000 entries", 0},
-		{"a voter of v0.4.0", func(_ *testing.T, n []Node) { n[0].Status.Shards[1].Health = nil }, "health", "not checked in shard 2", 0},
 		{"a game whose module fails", func(t *testing.T, n []Node) {
 			n[0].Metrics = metrics(t, map[string]float64{`edgereel_incidents_total{game="comet-spins"}`: 3})
 		}, "game comet-spins", "is failing", 0},
@@ -187,16 +186,9 @@ func TestDiagnose(t *testing.T) {
 			}
 			n[1].Status.Registry.Leader = ""
 		}, "registry", "us knows no leader", 3},
-		{"a v0.2.0 node without an admin address", func(t *testing.T, n []Node) {
-			n[1].Metrics, n[1].MetricsErr = readMetrics(t.Context(), nil, n[1].Node)
-		}, "metrics of us", "not checked: its release serves metrics only on the admin address", 0},
-		{"only v0.2.0 nodes", func(_ *testing.T, n []Node) {
-			for i := range n {
-				for _, m := range n[i].Status.GetMembers() {
-					m.Draining = nil
-				}
-			}
-		}, "draining", "not checked on eu, us, ap", 0},
+		{"a node whose metrics cannot be read", func(_ *testing.T, n []Node) {
+			n[1].Metrics, n[1].MetricsErr = nil, errors.New("no response")
+		}, "metrics of us", "not checked: no response", 0},
 		{"a drained node", func(_ *testing.T, n []Node) { n[1].Status.Members[1].Draining = new(true) }, "node us", "draining", 0},
 		{"four voters", func(_ *testing.T, n []Node) { n[0].Status.Shards[0].Voters = []string{"eu", "us", "ap", "sa"} }, "shard 1", "even number", 0},
 		{"a shard without a responding replica", func(_ *testing.T, n []Node) { n[0].Status.ShardIds = []uint32{1, 2, 3} }, "shard 3", "not checked", 0},

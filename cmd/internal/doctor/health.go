@@ -75,18 +75,3 @@ func (c *cluster) regions() {
 		}
 	}
 }
-
-// unjudged reports the groups whose leaders responded without a verdict.
-func (c *cluster) unjudged() {
-	var groups []uint32
-	for _, status := range c.view {
-		for _, s := range status.GetShards() {
-			if s.GetLeader() == status.GetNode() && s.GetHealth() == nil {
-				groups = append(groups, s.GetShard())
-			}
-		}
-	}
-	if slices.Sort(groups); len(groups) > 0 {
-		c.warn("health", "not checked in "+admin.GroupNames(groups)+": a voter runs v0.4.0 or older", "upgrade the voters; until then, run `edgereel cluster upgrade --to RELEASE --dry-run` before you stop one")
-	}
-}

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/cmd/internal/admin"
 	"github.com/edgereel/edgereel/wallet/jackpot"
 	"github.com/edgereel/edgereel/wallet/moneytext"
@@ -17,15 +16,10 @@ import (
 // longClaimWait is more than an election of the registry takes.
 const longClaimWait = 10 * time.Second
 
-// readJackpots returns nil, nil if the node is too old to have jackpots.
 func readJackpots(ctx context.Context, c *admin.Client) (*edgereelv1.ListJackpotsResponse, error) {
 	ctx, cancel := context.WithTimeout(ctx, 2*responseTimeout)
 	defer cancel()
-	found, err := c.Operator(c.Token).ListJackpots(ctx, &edgereelv1.ListJackpotsRequest{})
-	if client.CodeOf(err) == "unknown_procedure" {
-		return nil, nil
-	}
-	return found, err
+	return c.Operator(c.Token).ListJackpots(ctx, &edgereelv1.ListJackpotsRequest{})
 }
 
 // jackpots reports winners who wait, and pots that players cannot win or see grow.

@@ -28,7 +28,7 @@ func LinkNotes(nodes []Node) (notes []finding.Finding) {
 		}
 		switch check := "links of " + status.GetNode(); {
 		case len(status.GetLinks()) == 0 && len(view) > 1:
-			notes = append(notes, finding.Warn(check, "unknown", "the figures need a connected node that is newer than v0.5.0, and a token that is not limited to a brand"))
+			notes = append(notes, finding.Warn(check, "unknown", "the figures need a connected node, and a token that is not limited to a brand"))
 		case len(lossyLinks(status, "")) > 0:
 			notes = append(notes, finding.Warn(check, strings.Join(texts, "; "), checkLinks))
 		case len(texts) > 0:

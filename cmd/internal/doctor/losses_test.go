@@ -190,7 +190,7 @@ func TestHealth_NodesThatMissARotation(t *testing.T) {
 		c.want(0, "the loss of region eu will stop shards 1, 2, 3 and the registry",
 			"cluster invite eu-2 --role voter --region eu --address 127.0.0.1:7100 --replace ap-1 --person ann")
 
-		c.want(0, "", "cluster token kim --operator acme --role auditor --person ann --into "+c.file)
+		c.want(0, "", "cluster issue-token kim --operator acme --role auditor --person ann --into "+c.file)
 		c.want(10, "use an auditor's token that is not limited to a brand", "doctor")
 	})
 }

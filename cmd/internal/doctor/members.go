@@ -84,20 +84,10 @@ func (c *cluster) drained() {
 
 // unchecked reports the checks that could not run on the nodes that responded.
 func (c *cluster) unchecked() {
-	var old []string
 	for _, n := range c.nodes {
-		if n.Status == nil {
-			continue
-		}
-		if n.Metrics == nil {
+		if n.Status != nil && n.Metrics == nil {
 			c.warn("metrics of "+n.Name, fmt.Sprintf("its disk, clock, certificate, key providers and error counts were not checked: %v", n.MetricsErr),
-				"run doctor again; a node of v0.2.0 or older needs an upgrade, or a reachable `admin` address in the cluster file")
+				"run doctor again")
 		}
-		if _, known := c.view.Draining(n.Name); !known {
-			old = append(old, n.Name)
-		}
-	}
-	if len(old) > 0 {
-		c.warn("draining", "not checked on "+strings.Join(old, ", ")+": v0.2.0 and older do not report it", "upgrade the nodes, or read /healthz/ready on their admin addresses")
 	}
 }

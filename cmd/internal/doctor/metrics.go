@@ -57,14 +57,12 @@ func readMetrics(ctx context.Context, c *admin.Client, n admin.Node) (*Metrics, 
 }
 
 // fetch gets a node's metrics through the status call. It scrapes the admin
-// address instead if the node returned no status or runs v0.2.0 or older. Those
-// releases reject the call's with_metrics field. They can be recognized because their
-// status has no shard IDs.
+// address instead if the node returned no status.
 func (m *Metrics) fetch(ctx context.Context, c *admin.Client, n admin.Node) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, responseTimeout)
 	defer cancel()
 	switch {
-	case len(n.Status.GetShardIds()) > 0:
+	case n.Status != nil:
 		caller, err := c.Node(n.Name, c.Token)
 		if err != nil {
 			return nil, err
@@ -81,10 +79,8 @@ func (m *Metrics) fetch(ctx context.Context, c *admin.Client, n admin.Node) ([]b
 		return text, nil
 	case n.Admin != "":
 		return scrape(ctx, n.Admin)
-	case n.Status == nil:
-		return nil, errors.New("the node returned no status")
 	}
-	return nil, errors.New("its release serves metrics only on the admin address, which the cluster file lacks")
+	return nil, errors.New("the node returned no status")
 }
 
 func scrape(ctx context.Context, admin string) ([]byte, error) {

@@ -4,7 +4,6 @@ import (
 	"context"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/cmd/internal/admin"
 	"github.com/edgereel/edgereel/node/trust/keystore"
 )
@@ -16,9 +15,6 @@ func readKeys(ctx context.Context, c *admin.Client, node string) ([]*edgereelv1.
 		return nil, err
 	}
 	res, err := caller.GetTrust(ctx, &edgereelv1.GetTrustRequest{})
-	if client.CodeOf(err) == "unknown_procedure" {
-		return nil, nil // v0.1.0 cannot rotate keys
-	}
 	return res.GetKeys(), err
 }
 

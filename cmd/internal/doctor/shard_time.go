@@ -27,8 +27,7 @@ func (c *cluster) shardTime() {
 	if len(shards) == 0 {
 		return
 	}
-	do := fmt.Sprintf("if the clocks are right now, wait: shard time runs 10%% slower and meets them in about %s. "+
-		"Finish any upgrade from v0.6.0 or older, because until then it stalls, which stops rounds that have a minimum time", 10*most)
+	do := fmt.Sprintf("if the clocks are right now, wait: shard time runs 10%% slower and meets them in about %s", 10*most)
 	if most > time.Hour {
 		do = "correct every voter's clock; if this persists for two minutes, run `edgereel cluster confirm-clocks --reason TEXT`"
 	}

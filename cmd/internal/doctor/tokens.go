@@ -22,9 +22,6 @@ func readWideTokens(ctx context.Context, c *admin.Client) (wide []*edgereelv1.Is
 			page, err = n.ListTokens(ctx, req)
 			return err
 		})
-		if client.CodeOf(err) == "unknown_procedure" {
-			return nil, nil // v0.2.0 cannot list tokens
-		}
 		for _, t := range page.GetTokens() {
 			if t.GetNamesBrand() && t.GetTenant() == string(token.TenantCluster) && !t.GetRevoked() && !slices.Contains(t.GetRoles(), token.RoleAdmin) {
 				wide = append(wide, t)

@@ -42,14 +42,11 @@ func (c *cluster) waitsAmong(nodes ...string) bool {
 
 // waitingProcesses reports the voters that have a process waiting to be admitted.
 func (c *cluster) waitingProcesses() {
-	peers, addresses, old := map[string][]string{}, map[string][]string{}, map[string][]string{}
+	peers, addresses := map[string][]string{}, map[string][]string{}
 	for _, w := range c.waiters() {
 		peers[w.voter] = append(peers[w.voter], w.peer)
 		if w.address != "" {
 			addresses[w.voter] = append(addresses[w.voter], w.address)
-		}
-		if strings.HasPrefix(strings.TrimPrefix(c.view.Status(w.peer).GetVersion(), "v"), "0.6.") {
-			old[w.voter] = append(old[w.voter], w.peer)
 		}
 	}
 	list := func(names []string) string {
@@ -61,9 +58,6 @@ func (c *cluster) waitingProcesses() {
 			says += "; the waiting one calls from " + list(addresses[voter])
 		}
 		do := "run this voter on only one host, the one with its newest data, and keep both data directories; the remaining process is then admitted within seconds"
-		if len(old[voter]) > 0 {
-			do += ". v0.6.0 also waits for a majority of the voters, so start those that are down or, if the other process is certainly gone, restart " + list(old[voter])
-		}
 		c.fail("process of "+voter, says, do)
 	}
 }

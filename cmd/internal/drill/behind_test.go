@@ -123,7 +123,7 @@ func TestBehind_EmptyDisks(t *testing.T) {
 		c = startCluster(t, dir)
 		c.wantFenced()
 		for _, holder := range []string{"t1", "t2", "t3"} {
-			c.run("cluster", "token", holder, "--role", "auditor", "--all-brands")
+			c.run("cluster", "issue-token", holder, "--role", "auditor", "--all-brands")
 		}
 		if _, messages := run(t, cli.ExitFailed, "backup", "now", "--timeout", "2s", "--cluster", c.file); !strings.Contains(messages, "backup restore") {
 			t.Errorf("backup now does not name the way out: %s", messages)
@@ -192,7 +192,7 @@ func TestBehind_OvertakenOnAnotherHistory(t *testing.T) {
 		mount := l.unmount(t)
 		c = startCluster(t, dir)
 		for _, region := range regions {
-			c.run("cluster", "token", region, "--role", "auditor", "--all-brands")
+			c.run("cluster", "issue-token", region, "--role", "auditor", "--all-brands")
 			wallet := c.open("player-in-"+region, region)
 			for i := range 2 * segmentRecords {
 				c.deposit(wallet, fmt.Sprint("other-", i), 1)

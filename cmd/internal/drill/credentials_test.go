@@ -25,7 +25,7 @@ import (
 
 func (c *cluster) issue(args ...string) string {
 	c.t.Helper()
-	return runJSON[struct{ Token string }](c.t, 0, append([]string{"cluster", "token", "--role", "operator", "--cluster", c.file}, args...)...).Token
+	return runJSON[struct{ Token string }](c.t, 0, append([]string{"cluster", "issue-token", "--role", "operator", "--cluster", c.file}, args...)...).Token
 }
 
 // keysOf returns the key store with which a voter of a directory would start.

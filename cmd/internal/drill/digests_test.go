@@ -26,7 +26,7 @@ func TestDigests_AreNotRecordedBehindTheBackup(t *testing.T) {
 		if table := c.run("cluster", "audit-log"); strings.Contains(table, "binary=") {
 			t.Errorf("the default table is\n%s", table)
 		}
-		c.run("cluster", "token", "latecomer", "--role", "auditor", "--all-brands")
+		c.run("cluster", "issue-token", "latecomer", "--role", "auditor", "--all-brands")
 		whole := c.run("cluster", "audit-log")
 		rows := strconv.Itoa(strings.Count(whole, "\n") - 1)
 		if limited := c.run("cluster", "audit-log", "--limit", rows); !strings.HasPrefix(limited, whole) {

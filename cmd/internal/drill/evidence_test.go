@@ -19,7 +19,7 @@ func TestRoundDraws_AreThoseOfPlay(t *testing.T) {
 		round := playWholeRound(t, session).GetRound()
 		must(session.Close(t.Context()))(t)
 		c.verifyRound(0, round)
-		played := runJSON[record.Round](t, 0, "ledger", "round", round, "--cluster", c.file)
+		played := runJSON[record.Round](t, 0, "ledger", "export-round", round, "--cluster", c.file)
 		nonce := played.Steps[0].Nonce
 		draws := must(gamelogic.NewDraws([32]byte(must(hex.DecodeString(played.Seed))(t)), gamelogic.DrawContext{
 			Algorithm: gamelogic.Algorithm(played.Algorithm), ClientSeed: []byte(played.ClientSeed), StepNonce: nonce,

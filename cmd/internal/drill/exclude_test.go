@@ -28,7 +28,7 @@ func TestPlayerExclude_ListFromASpreadsheet(t *testing.T) {
 		command := func(lines string, flags ...string) []string {
 			path := filepath.Join(dir, "list.txt")
 			check(t, os.WriteFile(path, []byte(strings.ReplaceAll(lines, "|", "\r\n")), 0o600))
-			return append([]string{"player", "exclude", path, "--until", "forever", "--person", "ben", "--reason", "register", "--cluster", c.file}, flags...)
+			return append([]string{"player", "import-exclusions", path, "--until", "forever", "--person", "ben", "--reason", "register", "--cluster", c.file}, flags...)
 		}
 		wantBlocked := func(want ...string) {
 			t.Helper()

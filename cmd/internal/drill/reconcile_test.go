@@ -299,7 +299,7 @@ func (c *cluster) checkProofsAfterRestore(d undoneDay) {
 		c.t.Errorf("the auditor sees %+v", report)
 	}
 	proof := filepath.Join(c.t.TempDir(), "proof.json")
-	check(c.t, os.WriteFile(proof, []byte(c.run("ledger", "round", d.settled, "--proof")), 0o600))
+	check(c.t, os.WriteFile(proof, []byte(c.run("ledger", "export-round", d.settled, "--proof")), 0o600))
 	run(c.t, 0, "round", "verify", "--module", cometSpins, "--record", proof, "--keys", filepath.Join(d.watched, watch.KeysFile))
 }
 
@@ -319,7 +319,7 @@ func (c *cluster) verifyRound(wantCode int, round string) {
 
 func (c *cluster) seedOf(round string) string {
 	c.t.Helper()
-	return runJSON[struct{ Seed string }](c.t, 0, "ledger", "round", round, "--cluster", c.file).Seed
+	return runJSON[struct{ Seed string }](c.t, 0, "ledger", "export-round", round, "--cluster", c.file).Seed
 }
 
 func (c *cluster) awaitSeed(round string, revealed bool) {

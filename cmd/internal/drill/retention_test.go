@@ -100,7 +100,7 @@ func (c *cluster) awaitPruned(shard int) (seq uint64) {
 func (c *cluster) prove(round string) string {
 	c.t.Helper()
 	path := filepath.Join(c.t.TempDir(), "proof.json")
-	check(c.t, os.WriteFile(path, []byte(c.run("ledger", "round", round, "--proof")), 0o600))
+	check(c.t, os.WriteFile(path, []byte(c.run("ledger", "export-round", round, "--proof")), 0o600))
 	return path
 }
 
@@ -306,7 +306,7 @@ func (a *aged) checkReaders(c *cluster, boundary uint64, round string) {
 	}
 	c.wantFailure(cli.ExitUnproved, "history begins at", "ledger", "verify", "--shard", "1", "--to", fmt.Sprint(boundary))
 	a.checkStatements(c)
-	c.wantFailure(cli.ExitFailed, "pruned", "ledger", "round", a.oldRound)
+	c.wantFailure(cli.ExitFailed, "pruned", "ledger", "export-round", a.oldRound)
 	if _, err := c.LookUpTransaction(t.Context(), &edgereelv1.LookUpTransactionRequest{Wallet: a.anna, TransactionId: "funds"}); client.CodeOf(err) != "pruned" {
 		t.Errorf("the look-up of a pruned payment: %v", err)
 	}

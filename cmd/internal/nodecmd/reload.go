@@ -161,7 +161,7 @@ func Reload(ctx context.Context, path string, dryRun bool) (r Reloaded, _ error)
 	}
 	defer response.Body.Close()
 	if response.StatusCode == http.StatusNotFound {
-		return r, fmt.Errorf("the node at %s is still starting: retry when it is ready (v0.1.0 cannot reload: restart it instead)", cfg.Addresses.Admin)
+		return r, fmt.Errorf("the node at %s is still starting: retry when it is ready", cfg.Addresses.Admin)
 	}
 	text, err := io.ReadAll(io.LimitReader(response.Body, 1<<20))
 	if err != nil {

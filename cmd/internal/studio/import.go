@@ -27,8 +27,7 @@ type ImportTable struct {
 	Par     string `help:"PAR sheet to write, computed from the weights; default is ID.par.json beside the table." placeholder:"FILE" type:"path"`
 	JSON    bool   `help:"Print JSON, see docs/cli-json.md."`
 
-	HoldWins    bool `help:"Keep a win in escrow until the action collect, as Stake Engine front ends expect."`
-	NoUnitStake bool `help:"Accept only stakes at which every payout is whole, as v0.2.0 does."`
+	HoldWins bool `help:"Keep a win in escrow until the action collect, as Stake Engine front ends expect."`
 }
 
 // ImportReport is what --json prints.
@@ -75,9 +74,7 @@ and the rules of an existing sheet.
 Pass --hold-wins if the game has a Stake Engine front end. A winning round then
 stays open until the page ends it, so that it can resume after a reload.
 
-The table has a unit stake of 100, so it can be played at any stake. Use
---no-unit-stake for a cluster that still runs v0.2.0, or to reproduce a file that
-v0.2.0 imported.
+The table has a unit stake of 100, so it can be played at any stake.
 
 Exit codes: 0 written, 1 invalid content. In that case nothing is written, and
 the message names the file and line.
@@ -97,7 +94,7 @@ func (i *ImportTable) Do(ctx context.Context, out io.Writer, p *Progress) error 
 	var current string
 	err := table.Import(path, table.ImportConfig{
 		Content: cancelableFS{os.DirFS(i.Dir), ctx.Err}, ID: i.ID, Release: i.Version, Name: name, Family: i.Family, Variant: i.Variant,
-		UnitStake: !i.NoUnitStake, HoldWins: i.HoldWins,
+		UnitStake: true, HoldWins: i.HoldWins,
 		Progress: func(mode string, done, total uint64) {
 			if mode != current {
 				current = mode

@@ -18,7 +18,7 @@ type Simulate struct {
 	Rounds Count  `help:"Number of rounds, such as 50000 or 1e8." default:"1e6"`
 	Seed   uint64 `help:"The same seed gives the same rounds on any machine." default:"1"`
 	Stake  int64  `help:"Stake in minor units; default is the smallest with whole wins." placeholder:"MINOR"`
-	Resume string `help:"Save progress to this file, and resume from it if it exists." placeholder:"FILE" type:"path" name:"checkpoint" aliases:"resume"`
+	Resume string `help:"Save progress to this file, and resume from it if it exists." placeholder:"FILE" type:"path" name:"checkpoint"`
 	JSON   bool   `help:"Print JSON, see docs/cli-json.md."`
 }
 

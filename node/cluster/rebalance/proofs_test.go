@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/audit/fairness"
 	"github.com/edgereel/edgereel/audit/verify"
 	"github.com/edgereel/edgereel/audit/watch"
 	"github.com/edgereel/edgereel/client"
@@ -102,8 +103,9 @@ func TestProofsOnAnAddedShard(t *testing.T) {
 		prove()
 		signers := map[string]bool{}
 		for _, proof := range proofs {
-			proved, err := verify.CheckProof(proof, after)
+			proved, records, err := verify.OpenProof(proof, after)
 			c.must(err)
+			c.must(fairness.CheckRecords(records))
 			if signers[proved.Signer] = true; proved.Origin != "test/2/1" || proved.Round.SeedFirst() != nil || proved.Round.Seed == "" {
 				c.Errorf("got %+v of %+v", proved, proved.Round)
 			}

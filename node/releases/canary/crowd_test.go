@@ -10,6 +10,7 @@ import (
 	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/node/releases/canary"
 	"github.com/edgereel/edgereel/testkit/oneshard"
+	"github.com/edgereel/edgereel/testkit/simulated"
 	"github.com/edgereel/edgereel/testkit/tier"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -147,7 +148,7 @@ func outcomes(t *testing.T, module *gamelogic.Module, mode string, stakeMinor in
 	draws := gamelogic.NewStream([32]byte{5}, module.Digest(), 1)
 	pool := make([]whole, rounds)
 	for i := range pool {
-		if pool[i].win, pool[i].steps, err = sim.Round(draws, mode, stakeMinor); err != nil {
+		if pool[i].win, pool[i].steps, err = simulated.Round(module, sim, draws, mode, stakeMinor); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/edgereel/edgereel/gamelogic/gate"
 	"github.com/edgereel/edgereel/games"
 	"github.com/edgereel/edgereel/node/releases/canary"
+	"github.com/edgereel/edgereel/testkit/simulated"
 	"github.com/edgereel/edgereel/testkit/tier"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -93,7 +94,7 @@ func playModule(t *testing.T, module *gamelogic.Module, m gamelogic.Mode, rounds
 	draws := gamelogic.NewStream([32]byte{5}, module.Digest(), 1)
 	tally := wallet.Tally{Digest: module.Digest(), Mode: m.Name, Rounds: uint64(rounds)}
 	for range rounds {
-		win, _, err := sim.Round(draws, m.Name, stakeMinor)
+		win, _, err := simulated.Round(module, sim, draws, m.Name, stakeMinor)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -61,8 +61,7 @@ type roundCheck struct {
 	id     wallet.BetID
 	period Period
 	// hasLosses is true if the file has any win of 0.
-	hasLosses    bool
-	lacksIntents bool
+	hasLosses bool
 	// booked has the file's first row of each kind.
 	booked map[wallet.ItemKind]*booking
 	found  []Entry
@@ -77,12 +76,9 @@ func (c *Comparison) Report() (*Report, error) {
 	if !c.file.hasColumn(roleStatus) {
 		report.NotCompared = append(report.NotCompared, "Every row counts as booked. If the file has statuses, pass --column status=HEADING.")
 	}
-	if c.lacksIntents {
-		report.NotCompared = append(report.NotCompared, "Cancellations were compared only with the file's own bets and the outbox, because a node runs v0.4.0.")
-	}
 	hasLosses := slices.ContainsFunc(c.file.Rows, isLoss)
 	for id, r := range c.rounds {
-		check := &roundCheck{round: r, id: id, period: c.period, hasLosses: hasLosses, lacksIntents: c.lacksIntents, booked: map[wallet.ItemKind]*booking{}}
+		check := &roundCheck{round: r, id: id, period: c.period, hasLosses: hasLosses, booked: map[wallet.ItemKind]*booking{}}
 		for _, row := range r.rows {
 			currency, err := c.currencyOf(row, r)
 			if err != nil {
@@ -231,7 +227,7 @@ func (r *roundCheck) comparePosting(kind wallet.ItemKind, missing, differs Kind)
 // dueMS returns the time by which the casino has booked a posting. A late win thus belongs to the
 // file of its delivery.
 func (r *roundCheck) dueMS(kind wallet.ItemKind) int64 {
-	if kind == wallet.ItemBet || r.lacksIntents && r.deliveredMS == 0 {
+	if kind == wallet.ItemBet {
 		return r.posted(kind).timeMS
 	}
 	return cmp.Or(r.deliveredMS, forever)

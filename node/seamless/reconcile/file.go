@@ -101,8 +101,6 @@ type Row struct {
 	// last written digit, such as 8 for 1.01E-06 and -5 for 1.23E+07.
 	scientific bool
 	decimals   int
-	// hasClock is false if the row has at most a date.
-	hasClock bool
 }
 
 // ReadFile reads CSV text with the separators and number formats that spreadsheets save. Only the

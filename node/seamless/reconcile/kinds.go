@@ -50,7 +50,7 @@ var advice = map[Kind]string{
 
 	InOutbox:    "Nothing, unless it stays there: `edgereel operator outbox` shows its state. A held item needs `edgereel operator set OPERATOR --resume-outbox`.",
 	NearEdge:    "Compare a file and a range that span this edge, because two ranges that only adjoin can both pass although money is missing. A daily job does so if its ranges overlap.",
-	NotCompared: "Compare it by hand with the earlier files, or run the command again when all nodes are upgraded and can read that history.",
+	NotCompared: "Compare it by hand with the earlier files, or run the command again when the nodes can read that history.",
 }
 
 // lostPrize ends the advice for a win that a restore may have lost.

@@ -30,10 +30,8 @@ type Comparison struct {
 	file     *File
 	rounds   map[wallet.BetID]*round
 	// currencies has the brand's own currencies, and used those of its rounds.
-	currencies, used map[string]wallet.Currency
-	wrongOwners      map[owner]bool
-	// lacksIntents is set if a node up to v0.4.0 has sent only the rounds that were played.
-	lacksIntents            bool
+	currencies, used        map[string]wallet.Currency
+	wrongOwners             map[owner]bool
 	incomplete, notCompared []string
 }
 

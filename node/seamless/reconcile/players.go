@@ -46,9 +46,6 @@ func (c *Comparison) checkPlayers(ctx context.Context, directory Directory) erro
 		case code == "wrong_role":
 			c.notCompared = append(c.notCompared, "Players were not compared, because the token lacks the permission read-players.")
 			return nil
-		case code == "unknown_procedure":
-			c.notCompared = append(c.notCompared, "Players were not compared, because a node runs v0.4.0.")
-			return nil
 		case err != nil:
 			return fmt.Errorf("check the players: %w", err)
 		case len(res.GetMatches()) != len(batch):

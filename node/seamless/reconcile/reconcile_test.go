@@ -110,24 +110,38 @@ func TestReadFile_FollowsTheFormat(t *testing.T) {
 	}
 }
 
-type event = edgereelv1.FeedEvent
+type records = []*edgereelv1.SeamlessRecord
 
-func at(offset time.Duration, e *event) *event {
-	e.CasinoRound, e.Wallet, e.Currency, e.Exponent, e.TimeMs = testRound, "w", "EUR", 2, noon.Add(offset).UnixMilli()
-	return e
+func at(offset time.Duration, kind edgereelv1.SeamlessRecord_Kind, amountMinor int64) *edgereelv1.SeamlessRecord {
+	return &edgereelv1.SeamlessRecord{
+		Kind: kind, AmountMinor: amountMinor, CasinoRound: testRound, Wallet: "w", Currency: "EUR", Exponent: 2, TimeMs: noon.Add(offset).UnixMilli(),
+	}
 }
 
-func opened(offset time.Duration) *event { return at(offset, &event{OpensRound: true, CostMinor: 100}) }
+// playedRound has a bet of 1.00, and a win that the casino acknowledges at once.
+func playedRound(opened, closed time.Duration, winMinor int64) records {
+	return records{
+		at(opened, edgereelv1.SeamlessRecord_KIND_BET, 100),
+		at(closed, edgereelv1.SeamlessRecord_KIND_WIN, winMinor), at(closed, edgereelv1.SeamlessRecord_KIND_WIN_DELIVERED, 0),
+	}
+}
 
-func closed(offset time.Duration) *event { return at(offset, &event{ClosesRound: true, WinMinor: 250}) }
+func cancelledBet(cancelled time.Duration) records {
+	return records{at(0, edgereelv1.SeamlessRecord_KIND_INTENT, 100), at(cancelled, edgereelv1.SeamlessRecord_KIND_CANCELLED, 0)}
+}
 
-// oldFeed is a node of v0.4.0, which sends events whatever it is asked for. The tests of
-// node/feed compare files with the present feed.
-type oldFeed struct{ res *edgereelv1.FollowResponse }
+// wholeLedger is a response with all of a shard's records.
+func wholeLedger(all records) *edgereelv1.FollowResponse {
+	return &edgereelv1.FollowResponse{Seamless: &edgereelv1.SeamlessRecords{Records: all, FromBeginning: true}, Balances: &edgereelv1.ShardBalances{}}
+}
 
-func (oldFeed) Shards(context.Context) ([]uint32, error) { return []uint32{1}, nil }
+// fixedFeed sends one response, whatever it is asked for. The tests of node/feed compare files
+// with the real feed.
+type fixedFeed struct{ res *edgereelv1.FollowResponse }
 
-func (f oldFeed) Follow(context.Context, *edgereelv1.FollowRequest) iter.Seq2[*edgereelv1.FollowResponse, error] {
+func (fixedFeed) Shards(context.Context) ([]uint32, error) { return []uint32{1}, nil }
+
+func (f fixedFeed) Follow(context.Context, *edgereelv1.FollowRequest) iter.Seq2[*edgereelv1.FollowResponse, error] {
 	return func(yield func(*edgereelv1.FollowResponse, error) bool) { yield(f.res, nil) }
 }
 
@@ -144,7 +158,7 @@ func compare(t *testing.T, rows, item string, res *edgereelv1.FollowResponse) *R
 		})
 	}
 	if err == nil {
-		err = c.AddLedger(t.Context(), oldFeed{res}, nil)
+		err = c.AddLedger(t.Context(), fixedFeed{res}, nil)
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -158,32 +172,32 @@ func compare(t *testing.T, rows, item string, res *edgereelv1.FollowResponse) *R
 
 func TestReport_NamesEachDifference(t *testing.T) {
 	const bet, win, cancel = "@-bet,1.00,EUR\n", "@-win,2.50,EUR\n", "@-cancel,1.00,EUR\n"
-	played := []*event{opened(0), closed(0)}
+	played := playedRound(0, 0, 250)
 	for name, test := range map[string]struct {
 		rows   string
-		events []*event
+		ledger records
 		item   string
 		// want lists the differences, and then the undecided entries. do is part of the advice.
 		want, do string
 	}{
 		"equal":                      {bet + win, played, "", "[] []", ""},
-		"a refunded round":           {bet + "@-win,1,EUR\n", []*event{opened(0), at(0, &event{ClosesRound: true, CostMinor: -100})}, "", "[] []", ""},
-		"a loss without a row":       {bet, []*event{opened(0), at(0, &event{ClosesRound: true})}, "", "[] []", ""},
+		"a refunded round":           {bet + "@-win,1,EUR\n", playedRound(0, 0, 100), "", "[] []", ""},
+		"a loss without a row":       {bet, playedRound(0, 0, 0), "", "[] []", ""},
 		"an open round":              {bet, played[:1], "", "[] []", ""},
-		"a cancelled bet":            {bet + cancel, nil, "", "[] []", ""},
-		"a failed first step":        {bet + cancel, []*event{at(0, &event{Kind: "incident"})}, "", "[] []", ""},
-		"a refund alone":             {cancel, nil, "", "[] [not_compared]", "by hand"},
+		"a cancelled bet":            {bet + cancel, cancelledBet(0), "", "[] []", ""},
+		"a refunded unknown bet":     {bet + cancel, nil, "", "[unknown_round] []", ""},
+		"a refund alone":             {cancel, nil, "", "[refund_without_bet] []", ""},
 		"an unmatched refund":        {cancel, nil, "cancel unmatched", "[refund_without_bet] []", "not due"},
 		"a win alone":                {win, nil, "", "[unknown_round] []", "earlier files"},
-		"opened before the range":    {win, []*event{opened(-48 * time.Hour), closed(0)}, "", "[] []", ""},
-		"closed after the range":     {bet, []*event{opened(0), closed(2 * time.Hour)}, "", "[] []", ""},
-		"a late win":                 {win, []*event{opened(-2 * time.Hour), closed(-2 * time.Hour)}, "", "[] []", ""},
-		"at the start":               {"", []*event{opened(-2 * time.Hour), closed(-time.Hour)}, "", "[] [near_edge]", ""},
-		"at the end":                 {bet, []*event{opened(0), closed(time.Hour - time.Second)}, "", "[] [near_edge]", ""},
-		"cancelled after the end":    {"@-bet,1.00,EUR,2026-11-01T12:59:59Z\n", nil, "", "[] [near_edge]", ""},
+		"opened before the range":    {win, playedRound(-48*time.Hour, 0, 250), "", "[] []", ""},
+		"closed after the range":     {bet, playedRound(0, 2*time.Hour, 250), "", "[] []", ""},
+		"a late win":                 {win, playedRound(-2*time.Hour, -2*time.Hour, 250), "", "[] []", ""},
+		"at the start":               {"", playedRound(-2*time.Hour, -time.Hour, 250), "", "[] [near_edge]", ""},
+		"at the end":                 {bet, playedRound(0, time.Hour-time.Second, 250), "", "[] [near_edge]", ""},
+		"cancelled after the end":    {"@-bet,1.00,EUR,2026-11-01T12:59:59Z\n", cancelledBet(time.Hour + time.Second), "", "[] [near_edge]", ""},
 		"a stake that is kept":       {bet, nil, "cancel unmatched", "[missing_refund] []", "Refund nothing by hand"},
 		"a bet that never came":      {"", nil, "cancel unmatched", "[] [in_outbox]", ""},
-		"a pending win":              {bet, played, "win pending", "[] [in_outbox]", ""},
+		"a pending win":              {bet, played[:2], "win pending", "[] [in_outbox]", ""},
 		"a held cancellation":        {bet, nil, "cancel held", "[] [in_outbox]", ""},
 		"a bet in flight":            {bet, nil, "bet pending", "[] [in_outbox]", ""},
 		"a lost bet":                 {"@-bet,1.00,EUR,2026-11-01T12:00:00Z\n", nil, "", "[unknown_bet] []", "refund the bet"},
@@ -194,11 +208,11 @@ func TestReport_NamesEachDifference(t *testing.T) {
 		"played and cancelled":       {bet + win + cancel, played, "", "[cancelled_round] []", ""},
 		"settled only at the casino": {bet + win, played[:1], "", "[settled_open_round] []", "round resolve"},
 		"a row twice":                {bet + win + win, played, "", "[duplicate] []", ""},
-		"a refused win":              {bet, played, "win refused", "[refused] []", ""},
+		"a refused win":              {bet, played[:2], "win refused", "[refused] []", ""},
 		"in doubt and unsettled":     {bet, nil, "bet in_doubt", "[in_doubt] []", "--as cancel"},
 		"in doubt and paid":          {bet + win, nil, "bet in_doubt", "[in_doubt] []", "--as remove"},
 	} {
-		r := compare(t, test.rows, test.item, &edgereelv1.FollowResponse{Events: test.events})
+		r := compare(t, test.rows, test.item, wholeLedger(test.ledger))
 		kinds := func(list []Entry) (all []Kind) {
 			for _, e := range list {
 				if all = append(all, e.Kind); e.Do == "" || !strings.Contains(e.Do, test.do) {
@@ -207,7 +221,7 @@ func TestReport_NamesEachDifference(t *testing.T) {
 			}
 			return all
 		}
-		if got := fmt.Sprint(kinds(r.Differences), kinds(r.Undecided)); got != test.want || r.OK != (strings.HasPrefix(got, "[]") && !strings.Contains(got, string(NotCompared))) {
+		if got := fmt.Sprint(kinds(r.Differences), kinds(r.Undecided)); got != test.want || r.OK != strings.HasPrefix(got, "[]") {
 			t.Errorf("%s: got %s, ok %t, want %s", name, got, r.OK, test.want)
 		}
 	}
@@ -226,8 +240,7 @@ func TestReport_SaysWhenAnAmountMayBeRounded(t *testing.T) {
 		{"1.25E+01", 1250, true, false},
 		{"1.23E+07", 1230000000, false, true},
 	} {
-		events := []*event{opened(0), at(0, &event{ClosesRound: true, WinMinor: c.minor})}
-		r := compare(t, "@-bet,1.00,EUR\n@-win,"+c.written+",EUR\n", "", &edgereelv1.FollowResponse{Events: events})
+		r := compare(t, "@-bet,1.00,EUR\n@-win,"+c.written+",EUR\n", "", wholeLedger(playedRound(0, 0, c.minor)))
 		if len(r.Differences) > 0 || slices.Contains(r.NotCompared, mayBeRounded) != c.noted || (len(r.Incomplete) > 0) != c.incomplete || r.OK == c.incomplete {
 			t.Errorf("%s: got %+v", c.written, r)
 		}
@@ -235,7 +248,9 @@ func TestReport_SaysWhenAnAmountMayBeRounded(t *testing.T) {
 }
 
 func TestReport_SaysWhenTheLedgerIsIncomplete(t *testing.T) {
-	for _, res := range []*edgereelv1.FollowResponse{{Gap: &edgereelv1.SequenceRange{}}, {WatermarkMs: noon.UnixMilli()}} {
+	lost, behind := wholeLedger(nil), wholeLedger(nil)
+	lost.Gap, behind.WatermarkMs = &edgereelv1.SequenceRange{}, noon.UnixMilli()
+	for _, res := range []*edgereelv1.FollowResponse{lost, behind} {
 		if r := compare(t, "", "", res); r.OK || len(r.Incomplete) != 1 {
 			t.Errorf("%v: got %+v", res, r)
 		}
@@ -243,7 +258,7 @@ func TestReport_SaysWhenTheLedgerIsIncomplete(t *testing.T) {
 }
 
 func TestReport_NeverAdvisesPayingARefusedWinTwice(t *testing.T) {
-	played := &edgereelv1.FollowResponse{Events: []*event{opened(0), closed(0)}}
+	played := wholeLedger(playedRound(0, 0, 250)[:2])
 	booked := compare(t, "@-bet,1.00,EUR\n@-win,2.50,EUR\n", "win refused", played).Differences
 	if len(booked) != 1 || !strings.HasPrefix(booked[0].Do, "Move no money") {
 		t.Errorf("the casino has booked the win, but got %+v", booked)

@@ -43,7 +43,6 @@ func (s *shardReader) follow(ctx context.Context, req *edgereelv1.FollowRequest,
 		if res.GetRewind() != nil {
 			return errors.New("the cluster was restored while its feed was read: run the command again")
 		}
-		s.lacksIntents = s.lacksIntents || res.GetSeamless() == nil
 		if done, err := visit(res); done || err != nil {
 			return err
 		}
@@ -51,18 +50,18 @@ func (s *shardReader) follow(ctx context.Context, req *edgereelv1.FollowRequest,
 	return errors.Join(fmt.Errorf("the feed of shard %d ended early", s.id), ctx.Err())
 }
 
-// read adds a span that adjoins the covered one. A node up to v0.4.0 sends all of its events instead.
+// read adds a span that adjoins the covered one.
 func (s *shardReader) read(ctx context.Context, part span) error {
 	var head uint64
 	req := &edgereelv1.FollowRequest{Seamless: &edgereelv1.SeamlessPeriod{FromMs: part.fromMS, ToMs: part.toMS}}
 	return s.follow(ctx, req, func(res *edgereelv1.FollowResponse) (bool, error) {
 		if head == 0 {
-			if head = res.GetHeadSeq(); res.GetSeamless() == nil || res.GetSeamless().GetFromBeginning() {
+			if head = res.GetHeadSeq(); res.GetSeamless().GetFromBeginning() {
 				part.fromMS = 0
 			}
 		}
 		s.noteGap(res)
-		for _, record := range append(recordsOf(res.GetEvents()), res.GetSeamless().GetRecords()...) {
+		for _, record := range res.GetSeamless().GetRecords() {
 			if err := s.addRecord(s.id, record); err != nil {
 				return false, err
 			}
@@ -96,34 +95,22 @@ func (s *shardReader) noteGap(res *edgereelv1.FollowResponse) {
 func (s *shardReader) readOpenRounds(ctx context.Context) error {
 	req := &edgereelv1.FollowRequest{FromHead: true, WithBalances: true, Seamless: &edgereelv1.SeamlessPeriod{ToMs: forever}}
 	return s.follow(ctx, req, func(res *edgereelv1.FollowResponse) (bool, error) {
-		for _, record := range recordsOf(res.GetBalances().GetOldRounds()) {
-			id, err := wallet.ParseItemID(record.GetCasinoRound() + "-bet")
+		for _, e := range res.GetBalances().GetOldRounds() {
+			if !e.GetOpensRound() || e.GetCasinoRound() == "" {
+				continue
+			}
+			id, err := wallet.ParseItemID(e.GetCasinoRound() + "-bet")
 			if r := s.rounds[id.Bet]; err == nil && r != nil && r.wallet == "" {
-				record.TimeMs = earlierMS // the event has only the time of its session
-				err = s.addRecord(s.id, record)
+				err = s.addRecord(s.id, &edgereelv1.SeamlessRecord{
+					Kind: edgereelv1.SeamlessRecord_KIND_BET, AmountMinor: e.GetCostMinor(), CasinoRound: e.GetCasinoRound(),
+					TimeMs: earlierMS, // the event has only the time of its session
+					Wallet: e.GetWallet(), Round: e.GetRound(), Currency: e.GetCurrency(), Exponent: e.GetExponent(),
+				})
 			}
 			if err != nil {
 				return false, err
 			}
 		}
-		return res.GetSeamless() == nil || res.GetBalances() != nil && !res.GetBalances().GetMore(), nil
+		return res.GetBalances() != nil && !res.GetBalances().GetMore(), nil
 	})
-}
-
-// recordsOf returns the bets and wins of events.
-func recordsOf(events []*edgereelv1.FeedEvent) (records []*edgereelv1.SeamlessRecord) {
-	for _, e := range events {
-		add := func(applies bool, kind edgereelv1.SeamlessRecord_Kind, amountMinor int64) {
-			if applies && e.GetCasinoRound() != "" {
-				records = append(records, &edgereelv1.SeamlessRecord{
-					Kind: kind, AmountMinor: amountMinor, CasinoRound: e.GetCasinoRound(), TimeMs: e.GetTimeMs(),
-					Wallet: e.GetWallet(), Round: e.GetRound(), Currency: e.GetCurrency(), Exponent: e.GetExponent(),
-				})
-			}
-		}
-		add(e.GetOpensRound(), edgereelv1.SeamlessRecord_KIND_BET, e.GetCostMinor())
-		// A refund is a negative cost, which reaches the casino as the win.
-		add(e.GetClosesRound(), edgereelv1.SeamlessRecord_KIND_WIN, e.GetWinMinor()-min(e.GetCostMinor(), 0))
-	}
-	return records
 }

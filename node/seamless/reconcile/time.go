@@ -49,8 +49,8 @@ func (f *File) setTimes(written []string, format Format) error {
 	}
 	unreadable, anyRead := -1, false
 	for i, text := range written {
-		if at, hasClock, err := parseTime(text, order, cmp.Or(format.Zone, time.UTC)); err == nil {
-			f.Rows[i].TimeMS, f.Rows[i].hasClock, anyRead = at.UnixMilli(), hasClock, true
+		if at, err := parseTime(text, order, cmp.Or(format.Zone, time.UTC)); err == nil {
+			f.Rows[i].TimeMS, anyRead = at.UnixMilli(), true
 		} else if text != "" && unreadable < 0 {
 			unreadable = i
 		}
@@ -91,22 +91,21 @@ func orderOf(text string) string {
 }
 
 // parseTime returns noon for a date without a time of day.
-func parseTime(text, order string, zone *time.Location) (at time.Time, hasClock bool, err error) {
+func parseTime(text, order string, zone *time.Location) (at time.Time, err error) {
 	if m := unixTime.FindStringSubmatch(text); m != nil {
-		return time.UnixMilli(valueOf(m[1])*1000 + valueOf(m[2])), true, nil
+		return time.UnixMilli(valueOf(m[1])*1000 + valueOf(m[2])), nil
 	}
 	date, clock := splitDate(text, order)
 	if date == "" {
-		return at, false, strconv.ErrSyntax
+		return at, strconv.ErrSyntax
 	}
 	text = date + " " + cmp.Or(clock, "12:00")
 	for _, layout := range []string{"15:04:05", "15:04:05Z07:00", "15:04", "3:04:05 PM", "3:04 PM"} {
 		if at, err = time.ParseInLocation(time.DateOnly+" "+layout, strings.ToUpper(text), zone); err == nil {
-			return at, clock != "", nil
+			return at, nil
 		}
 	}
-	at, err = timetext.Time(text, time.UnixMilli(0))
-	return at, true, err
+	return timetext.Time(text, time.UnixMilli(0))
 }
 
 // splitDate returns the date with which text begins as YYYY-MM-DD, or "", and the rest.

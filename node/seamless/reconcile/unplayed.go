@@ -40,7 +40,7 @@ func (r *roundCheck) compareRefundedBet(bet, refund *booking) {
 	switch {
 	case refund.amountMinor != bet.amountMinor || refund.currency != bet.currency:
 		r.add(RefundDiffers, wallet.ItemCancel, "the casino has refunded %s for a bet of %s", refund, bet)
-	case r.wallet == "" && !r.lacksIntents:
+	case r.wallet == "":
 		r.add(UnknownRound, wallet.ItemCancel, "the casino has taken and refunded a bet of %s that the ledger does not have", bet).Do = refundedInFull
 	case !r.matchesIntent(bet, BetDiffers):
 		r.found[len(r.found)-1].Do = refundedInFull
@@ -54,8 +54,7 @@ func (r *roundCheck) compareLoneBet(bet *booking) {
 		// The item expires without an alert, and the next day's file no longer has the bet.
 		r.add(MissingRefund, wallet.ItemBet, "the casino has taken %s for a bet that was not played, and has rejected its cancellation", bet).Do = awaitUnmatched
 	case r.item(wallet.ItemCancel) != nil:
-	case known && !r.notBooked && (r.abandonedMS == 0 || r.period.nearEnd(r.abandonedMS)),
-		!known && r.lacksIntents && bet.hasClock && r.period.nearEnd(bet.TimeMS):
+	case known && !r.notBooked && (r.abandonedMS == 0 || r.period.nearEnd(r.abandonedMS)):
 		r.add(NearEdge, wallet.ItemBet, "the file lacks the cancellation of a bet of %s that was not played", bet)
 	case known:
 		r.add(MissingRefund, wallet.ItemBet, "the casino has taken %s for a bet that was not played, and has not refunded it", bet)
@@ -66,8 +65,6 @@ func (r *roundCheck) compareLoneBet(bet *booking) {
 
 func (r *roundCheck) compareLoneRefund(refund *booking) {
 	switch {
-	case r.wallet == "" && r.lacksIntents:
-		r.add(NotCompared, wallet.ItemCancel, "the file has a refund of %s without its bet, and a node with v0.4.0 cannot say whether it sent one", refund)
 	case r.wallet == "":
 		r.add(RefundWithoutBet, wallet.ItemCancel, "the casino has refunded %s for a bet that neither the file nor the ledger has", refund)
 	case r.notBooked, r.item(wallet.ItemCancel).GetStatus() == string(wallet.ItemUnmatched), !r.mayBeInEarlierFile():

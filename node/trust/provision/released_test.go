@@ -14,6 +14,7 @@ import (
 	"encoding/json"
 	"os"
 
+	"github.com/edgereel/edgereel/internal/cluster/provision"
 )
 
 func main() {

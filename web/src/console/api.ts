@@ -139,10 +139,3 @@ export function groupBy<T, K>(items: T[], key: (item: T) => K): [K, T[]][] {
 }
 
 export const sum = (values: number[]) => values.reduce((a, b) => a + b, 0);
-
-/** Returns a page of releases, or all of them from a node of v0.7.0 or older. */
-export const listReleases = (api: Api, pageReleases: number, fromGame = "") =>
-  api.any("StudioService/ListReleases", { fromGame, pageReleases }).catch((error: unknown) => {
-    if (!(error instanceof Refusal && error.code === "unknown_field")) throw error;
-    return api.any("StudioService/ListReleases", {});
-  });

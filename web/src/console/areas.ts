@@ -4,13 +4,13 @@ import type { GetBackupResponse, StatusResponse } from "./schema";
 
 const distinct = <T>(items: T[]) => [...new Set(items)];
 
-/** Describes each area by the rules of `edgereel cluster status`. Nodes of v0.7.0 name no brands. */
+/** Describes each area by the rules of `edgereel cluster status`. */
 export function areasOf(answers: StatusResponse[], backups: GetBackupResponse[]) {
   const members = answers.flatMap((a) => a.members);
   const areaOf = (node: string) => members.find((m) => m.node === node && m.area)?.area ?? "";
   const isAlive = (node: string) => members.some((m) => m.node === node && m.state === "alive");
   const replicas = answers.flatMap((a) => a.shards);
-  const listed = answers.flatMap((a) => a.areas ?? []);
+  const listed = answers.flatMap((a) => a.areas);
   const registry = answers.toSorted((a, b) => Number(b.registry?.registrySeq) - Number(a.registry?.registrySeq));
   const groups = [
     ...groupBy(replicas, (r) => r.shard).map(([shard, all]) => ({ shard, ...(all.find((r) => r.health) ?? all[0]) })),
@@ -20,11 +20,7 @@ export function areasOf(answers: StatusResponse[], backups: GetBackupResponse[])
     .sort()
     .map((area) => {
       const outside = (node: string) => areaOf(node) !== area;
-      const atHome = replicas.filter((r) => members.some((m) => m.region === r.homeRegion && m.area === area));
-      const shards = distinct([
-        ...listed.flatMap((a) => (a.area === area ? a.shards : [])),
-        ...atHome.map((r) => r.shard),
-      ]).sort((a, b) => a - b);
+      const shards = distinct(listed.flatMap((a) => (a.area === area ? a.shards : []))).sort((a, b) => a - b);
       const alsoStops = groups
         .filter(({ shard, voters = [], health }) => {
           const ails = (node: string) => !isAlive(node) || health?.voters.some((v) => v.node === node && v.problem);
@@ -33,7 +29,7 @@ export function areasOf(answers: StatusResponse[], backups: GetBackupResponse[])
         })
         .map((g) => g.shard);
       const brands = answers
-        .flatMap((a) => a.directories ?? [])
+        .flatMap((a) => a.directories)
         .flatMap((d) => (d.shards.some((s) => shards.includes(s) || alsoStops.includes(s)) ? d.brands : []));
       const own = answers.filter((a) => !outside(a.node));
       const isLinked = (a: StatusResponse) =>
@@ -48,7 +44,7 @@ export function areasOf(answers: StatusResponse[], backups: GetBackupResponse[])
         // After a recovery, the shards of an unreachable area can run elsewhere.
         alarming: Boolean(cutOff) || (!up && shards.some((s) => !replicas.some((r) => r.shard === s))),
         alsoStops,
-        brands: listed.length > 0 ? distinct(brands).sort() : undefined,
+        brands: distinct(brands).sort(),
         backup: backupOf(backups, area, shards),
       };
     });

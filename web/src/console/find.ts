@@ -66,8 +66,7 @@ export async function findCasinoRound(api: Api, text: string): Promise<Match[]> 
     const detail = `${round.operator}: ${round.game}, ${moment(round.openedAtMs)} UTC`;
     return [{ kind: "Casino round", id: text.trim(), detail, link: roundLink(round.round) }];
   } catch (error) {
-    // An analytics service up to v0.7.0 calls such an id invalid.
-    if (error instanceof Refusal && ["unknown_round", "invalid"].includes(error.code)) return [];
+    if (error instanceof Refusal && error.code === "unknown_round") return [];
     throw error;
   }
 }

@@ -3,7 +3,7 @@ import { State, Table } from "../common/parts";
 import { usePoll } from "../common/poll";
 import { actedBy } from "./actor";
 import { AlarmState } from "./alarms";
-import { type Api, listReleases, sum } from "./api";
+import { type Api, sum } from "./api";
 import { Claim, Unproved } from "./claim";
 import { leftOut } from "./coverage";
 import { ReleaseState, ReleaseView } from "./release";
@@ -74,7 +74,7 @@ export function Games({ api, route: { view, query } }: { api: Api; route: Route 
 function Overview({ api, fromGame }: { api: Api; fromGame: string }) {
   const auditor = api.roles.includes("auditor");
   const { value, error } = usePoll(`releases ${fromGame}`, 5000, async () => {
-    const { releases, nextGame } = await listReleases(api, pageReleases, fromGame);
+    const { releases, nextGame } = await api.any("StudioService/ListReleases", { fromGame, pageReleases });
     const played = releases.filter(({ state, pinned }) => state === "live" || state === "canary" || pinned);
     const [returns, statuses] = await Promise.all([
       Promise.all(played.map((release) => returnsOf(api, release))),
@@ -84,7 +84,7 @@ function Overview({ api, fromGame }: { api: Api; fromGame: string }) {
     return {
       releases,
       nextGame,
-      modes: returns.flat().map((m) => ({ ...m, gap: statuses && leftOut(api, statuses, m.shards) })),
+      modes: returns.flat().map((m) => ({ ...m, gap: statuses && leftOut(statuses, m.shards) })),
     };
   });
   if (!value) return <Unproved promise={promise} error={error} />;

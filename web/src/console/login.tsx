@@ -1,12 +1,12 @@
 import { useEffect, useState } from "preact/hooks";
 import { messageOf, type Site } from "../common/site";
-import { Api, listReleases, Refusal } from "./api";
+import { Api, Refusal } from "./api";
 
 /** Validates a token with a call that the brand's access policy covers. */
 async function check(api: Api): Promise<void> {
   try {
     if (api.can("auditor", "admin")) await api.any("ClusterService/Status", {});
-    else if (api.can("studio")) await listReleases(api, 1);
+    else if (api.can("studio")) await api.any("StudioService/ListReleases", { pageReleases: 1 });
     else await api.any("BrandService/ListBrands", {});
   } catch (error) {
     if (!(error instanceof Refusal && error.code === "signature_missing")) throw error;

@@ -34,7 +34,7 @@ async function audit(api: Api) {
       return { ...oldest, compared: hashes.length, equal: new Set(hashes).size === 1, unbalanced };
     }),
   );
-  return { shards, gap: leftOut(api, statuses, shards) };
+  return { shards, gap: leftOut(statuses, shards) };
 }
 
 function Conservation({ api }: { api: Api }) {

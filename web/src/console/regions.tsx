@@ -14,7 +14,7 @@ const promise = "Can the cluster lose a region now?";
 /** The number of nodes that fit on the page without scrolling. */
 const visibleNodes = 10;
 
-/** Adds up one measure of load. Nodes of v0.2.0 report none. */
+/** Adds up one measure of load. A brand's auditor gets none. */
 function total(shards: { load?: ShardLoad | undefined }[], measure: keyof ShardLoad, unit = 1): string {
   return shards.every((s) => s.load) ? count(sum(shards.map((s) => Number(s.load?.[measure]))) / unit) : "–";
 }
@@ -97,7 +97,7 @@ function Areas({ areas }: { areas: ReturnType<typeof areasOf> }) {
           shards.join(", ") || "–",
           <State tone={tone}>{backup}</State>,
           alsoStops.map((shard) => (shard ? `shard ${shard}` : "the registry")).join(", ") || "nothing",
-          brands ? brands.join(", ") || "none" : "unknown",
+          brands.join(", ") || "none",
         ])}
       />
     </>
@@ -129,7 +129,7 @@ export function Regions({ api }: { api: Api }) {
     shards.filter((s) => s.health && !s.spare),
     shards.filter((s) => s.leader && !s.stopped),
   ];
-  const gap = leftOut(api, answers, shards);
+  const gap = leftOut(answers, shards);
   const registry = answers.find((a) => a.registry?.health)?.registry?.health;
   const verdicts = gap ? [undefined] : [registry, ...shards.map((s) => s.health)];
   const needed = [...new Set(atRisk.flatMap((s) => s.health?.neededRegions ?? []))].sort();

@@ -90,8 +90,8 @@ function JackpotShares({ api, game }: { api: Api; game: string }) {
   return shares.length > 0 ? <p>Jackpots add to this game's RTP: {shares.join(", ")}.</p> : null;
 }
 
-/** The revisions of a release's front end and rules. Nodes up to v0.5.0 omit these fields. */
-function Revisions({ release: { game, revisions = [], switches = [] } }: { release: Release }) {
+/** The revisions of a release's front end and rules. */
+function Revisions({ release: { game, revisions, switches } }: { release: Release }) {
   if (revisions.length === 0) return null;
   return (
     <>

@@ -8,8 +8,6 @@ export interface Route {
 export function parseRoute(fragment: string): Route {
   const [path = "", ...rest] = fragment.split("?");
   const [page = "", view = ""] = path.split("/");
-  // v0.2.0 linked to a wallet as #money/ID.
-  if (page === "money" && view) return { page: "support", view: "wallet", query: { id: view } };
   return { page, view, query: Object.fromEntries(new URLSearchParams(rest.join("?"))) };
 }
 

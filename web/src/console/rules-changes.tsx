@@ -18,8 +18,8 @@ function Wording({ text, other }: { text: string; other: string }) {
   );
 }
 
-/** The old and the new wording of each change to the rules. Nodes up to v0.6.0 omit these fields. */
-export function RulesChanges({ review: { comparedWith, changes = [] } }: { review: ReleaseReview }) {
+/** The old and the new wording of each change to the rules. */
+export function RulesChanges({ review: { comparedWith, changes } }: { review: ReleaseReview }) {
   if (changes.length === 0) return null;
   return (
     <>

@@ -12,7 +12,7 @@ import { blockedActions } from "./player";
 import { roundLink } from "./route";
 import { CancelGrant, LimitActions } from "./row-actions";
 import type { OperatorGetWalletResponse, Wallet } from "./schema";
-import { checkPlay, Verdict } from "./verdict";
+import { Verdict } from "./verdict";
 
 function Summary({ found }: { found: OperatorGetWalletResponse }) {
   const { wallet, block } = found;
@@ -124,7 +124,9 @@ interface Props {
 
 /** Whether a wallet's player can play, why not, and what staff can do about it. */
 export function Standing({ api, wallet: id, player, children }: Props) {
-  const polled = usePoll(useFreshKey(id), sparingly, () => checkPlay(api, id));
+  const polled = usePoll(useFreshKey(id), sparingly, () =>
+    api.any("OperatorService/GetWallet", { wallet: id, checkPlay: true }),
+  );
   const wallet = polled.value?.wallet;
   return (
     <>

@@ -1,17 +1,7 @@
 import { plural } from "../common/format";
 import { State } from "../common/parts";
-import { type Api, groupBy, Refusal } from "./api";
+import { groupBy } from "./api";
 import type { PlayCheck, RoundCheck } from "./schema";
-
-/** Reads a wallet with the node's verdict. During an upgrade, an older node returns the wallet alone. */
-export async function checkPlay(api: Api, wallet: string) {
-  try {
-    return await api.any("OperatorService/GetWallet", { wallet, checkPlay: true });
-  } catch (error) {
-    if (!(error instanceof Refusal && error.code === "unknown_field")) throw error;
-    return api.any("OperatorService/GetWallet", { wallet });
-  }
-}
 
 const maxGamesInLine = 6;
 
@@ -37,7 +27,7 @@ export function Verdict({ check }: { check: PlayCheck | undefined }) {
   return (
     <section class="standing" aria-label="Can the player play?">
       <State tone={certain ? "good" : verdict === "unknown" && refused.length === 0 ? "none" : "held"}>
-        <b>{check?.summary ?? "Whether the player can play is unknown, because a node is too old to check it."}</b>
+        <b>{check?.summary ?? "Whether the player can play is unknown."}</b>
       </State>
       <ul>
         {groupBy([...refused, ...others], (round) => round.explanation).map(([text, same]) => (

@@ -54,7 +54,7 @@ interface Priced {
 /** Returns a mode's RTP at a cost. The jackpot adds nothing for the part above its pool's limit. */
 function rtpAt(costMinor: bigint, mode: Game["modes"][number], game: Game, jackpot: Jackpot | undefined): number {
   if (!jackpot || !game.jackpotRtp) return Number(mode.rtp);
-  const listedShare = Number(mode.jackpotRtp || game.jackpotRtp); // nodes up to v0.7.0 list one share for all modes
+  const listedShare = Number(mode.jackpotRtp);
   const counted = Math.min(1, Number(jackpot.maxCostMinor) / Number(costMinor));
   return Number(mode.rtp) - listedShare + Number(jackpot.rtp) * counted;
 }

@@ -19,8 +19,8 @@ import (
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
 )
 
-// Nodes maps names to fake nodes, which may also implement PlacementService and TrustService. A
-// node's address is its name with the port 1. Calls to any other address get no response.
+// Nodes maps names to fake nodes, which may also implement PlacementService, TrustService and
+// StaffService. A node's address is its name with the port 1. Calls to any other address get no response.
 type Nodes map[string]edgereelv1connect.ClusterServiceHandler
 
 // RoundTrip implements [client.HTTP].
@@ -37,6 +37,9 @@ func (all Nodes) RoundTrip(req *http.Request) (*http.Response, error) {
 	}
 	if trust, ok := node.(edgereelv1connect.TrustServiceHandler); ok {
 		edgereelv1connect.RegisterTrustServiceHandler(server, trust)
+	}
+	if staff, ok := node.(edgereelv1connect.StaffServiceHandler); ok {
+		edgereelv1connect.RegisterStaffServiceHandler(server, staff)
 	}
 	api.Handler(server).ServeHTTP(response, req)
 	return response.Result(), nil

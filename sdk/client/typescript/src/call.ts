@@ -31,7 +31,7 @@ const busyAttempts = 3;
 /** These codes describe only one node, so they are a reason to try any other. */
 const elsewhereCodes = ["no_answer", "draining", "not_here", "unavailable"];
 
-/** The shortest wait after a repeated "too_fast". Nodes of v0.2.0 do not report the time that is really left. */
+/** The shortest wait after a repeated "too_fast", so that a wrong waiting time cannot cause a flood of retries. */
 const tooFastWaitMS = 500;
 
 /**

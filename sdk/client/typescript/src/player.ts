@@ -203,10 +203,10 @@ export class Player {
     const { reads } = procedures[procedure];
     // Only the first attempt uses the stream, so a network that drops UDP causes only one timeout.
     let attempts = 0;
-    const attempt = async (node: Node, body: typeof request, limit: AbortSignal) => {
+    const attempt = async (node: Node, limit: AbortSignal) => {
       const stream = attempts++ === 0 && procedures[procedure].frame ? this.#streamTo(node) : undefined;
-      if (!stream) return this.#post(node, procedure, body, limit);
-      const answer = await within(onStreamMS, [limit], (soon) => this.#send(node, procedure, body, soon));
+      if (!stream) return this.#post(node, procedure, request, limit);
+      const answer = await within(onStreamMS, [limit], (soon) => this.#send(node, procedure, request, soon));
       if (answer.effect === "unknown" && answer.code === "no_answer" && !signal?.aborted) {
         const read = encode("GetWalletRequest", { wallet: this.#config.wallet, stale: true });
         stream.pause(procedures.GetWallet.frame, read ?? []);
@@ -215,11 +215,9 @@ export class Player {
     };
     const send = async (node: Node, limit: AbortSignal) => {
       const beganMS = performance.now();
-      const result = await attempt(node, request, limit);
+      const result = await attempt(node, limit);
       if (casinoMS && result.effect === "applied") casinoMS[procedure] = performance.now() - beganMS;
-      // Nodes of v0.2.0 reject a request id. The step number alone still makes the request idempotent.
-      const tooOld = result.effect === "not_applied" && result.code === "unknown_field" && "requestId" in request;
-      return tooOld ? attempt(node, { ...request, requestId: undefined }, limit) : result;
+      return result;
     };
     if (!this.#stream) this.#openStream();
     void this.#nodes.tend(this.transport === "webtransport");

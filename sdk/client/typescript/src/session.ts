@@ -113,7 +113,7 @@ export class Session {
     return this.#last;
   }
 
-  /** The bet levels, modes, minimum spin time and presentation rules. Nodes of v0.2.0 report none. */
+  /** The bet levels, modes, minimum spin time and presentation rules. */
   get rules(): GameRules | undefined {
     return this.#rules;
   }
@@ -163,8 +163,8 @@ export class Session {
         const failed = (await this.#prepare(options)) ?? this.#notOffered(bet);
         if (failed) return failed;
         const step = { ...fields, wallet: this.#wallet, session: this.#state?.session, step: this.#state?.nextStep };
-        // Only a retry repeats the request id. A leader that reports no rules is too old to know it.
-        this.#pending = { step: this.#state?.rules ? { ...step, requestId: randomHex() } : step, unsure: false };
+        // Only a retry repeats the request id.
+        this.#pending = { step: { ...step, requestId: randomHex() }, unsure: false };
         const played = await this.#decide(this.#pending, options);
         // An action is not repeated, because the player chose it on a screen that is now out of date.
         const stale = played.effect === "not_applied" && staleCodes.includes(played.code);

@@ -137,18 +137,17 @@ test("a page that cannot check seeds is told so before it plays", (t) => {
   assert.throws(() => scripted(t), /secure context/);
 });
 
-test("only a retry repeats a request id, and an older node gets the step without it", async (t) => {
+test("only a retry repeats a request id", async (t) => {
   const s = scripted(t);
-  s.next.OpenSession = [(deliver) => deliver({ rules: {} })];
   const session = await s.sit();
   const ids = [];
-  s.next.Play = [lose, () => refuse("unknown_field"), undefined, undefined].map((fate) => (_, { body }) => {
+  s.next.Play = [lose, undefined, undefined].map((fate) => (_, { body }) => {
     ids.push(JSON.parse(body).requestId);
     return fate?.();
   });
   for (let i = 0; i < 2; i++) assert.equal((await session.play(spin)).effect, "applied");
-  assert.deepEqual(ids.slice(1, 3), [ids[0], undefined]);
-  assert.equal(new Set(ids).size, 3);
+  assert.equal(ids[1], ids[0]);
+  assert.equal(new Set(ids).size, 2);
 });
 
 test("a winner's step is repeated until it has its prize", async (t) => {
