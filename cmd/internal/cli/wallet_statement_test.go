@@ -16,7 +16,7 @@ func exampleBlock() *edgereelv1.PlayerBlock {
 
 func exampleLine() *edgereelv1.StatementLine {
 	return &edgereelv1.StatementLine{
-		WalletSeq: 214, TimeMs: 1_795_362_368_986, Kind: "deposit", ChangeMinor: 5000, BalanceMinor: 109410, TransactionId: "bank-771",
+		WalletSeq: 214, TimeMs: 1_795_362_368_986, Kind: "deposit", AmountMinor: 5000, ChangeMinor: 5000, BalanceMinor: 109410, TransactionId: "bank-771",
 		Reason: "transfer 771", ShardSeq: 221, ShardHash: exampleHash,
 	}
 }
