@@ -122,7 +122,7 @@ func (s *Service) openClaimed(ctx context.Context, call *Call, req *edgereelv1.O
 	keepsEntry := false
 	_, err = s.commit(ctx, call, id, func(sh *wallet.Shard) (*wallet.Result, error) {
 		_, exists := sh.WalletBlock(id)
-		keepsEntry = !exists && req.GetPlayer() != ""
+		keepsEntry = !exists && req.GetPlayer() != "" && sh.Head().Version >= wallet.VersionOf(&wallet.OpenWallet{Entry: &wallet.EntryCopy{}})
 		return nil, nil
 	}, func() (wallet.Op, error) {
 		if keepsEntry {
