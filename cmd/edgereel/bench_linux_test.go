@@ -43,7 +43,8 @@ func TestBench_PastKeysInMemory(t *testing.T) {
 			b.tier(t)
 			data := t.TempDir()
 			args := append([]string{"bench", name}, strings.Fields(b.flags)...)
-			if name != "wasm" {
+			makesPayments := name != "idle" && name != "wasm"
+			if makesPayments {
 				args = append(args, "--data", data)
 			}
 			if name == "analytics" {
@@ -63,7 +64,7 @@ func TestBench_PastKeysInMemory(t *testing.T) {
 					if err != nil {
 						t.Fatal(err)
 					}
-					if makesPayments := name != "idle" && name != "wasm"; makesPayments && !sawKeyFile {
+					if makesPayments && !sawKeyFile {
 						t.Error("no keys left memory")
 					}
 					return
