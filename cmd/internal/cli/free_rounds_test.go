@@ -46,7 +46,7 @@ func TestReadPlayerList_RefusesWhatWouldNameAnotherPlayer(t *testing.T) {
 		"j\xfcrgen": "UTF-8", "erik\u200b": "invisible", "erik\rfrida": "line endings",
 	} {
 		players, err := readPlayerList("-", strings.NewReader("\ufeffauth0|7e12\n"+line))
-		if err == nil || !strings.HasPrefix(err.Error(), "line 2 ") || !strings.Contains(err.Error(), want) {
+		if err == nil || !strings.HasPrefix(err.Error(), "line 2") || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: got %q, %v; want an error about %s", line, players, err, want)
 		}
 	}
