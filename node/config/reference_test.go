@@ -32,11 +32,20 @@ type page struct {
 	strings.Builder
 	t     *testing.T
 	types *reference.Package
+	// target is the type for which Target is an alias.
+	target reference.Type
+}
+
+func (p *page) typeOf(name string) (reference.Type, bool) {
+	if name == "Target" {
+		return p.target, true
+	}
+	return p.types.Type(name)
 }
 
 // section describes the keys of a type, then the sections among them.
 func (p *page) section(title, name string) {
-	described, _ := p.types.Type(name)
+	described, _ := p.typeOf(name)
 	fields, ok := described.Fields("yaml")
 	if !ok {
 		p.t.Fatalf("%s is no struct", name)
@@ -49,7 +58,7 @@ func (p *page) section(title, name string) {
 		path := strings.TrimPrefix(strings.TrimSuffix(title, "[]")+"."+f.Key, "The file.")
 		kind, list := p.kindOf(f)
 		facts := typeNames.Replace(kind)
-		named, own := p.types.Type(kind)
+		named, own := p.typeOf(kind)
 		if _, isStruct := named.Fields("yaml"); isStruct {
 			if list {
 				path += "[]"
@@ -139,7 +148,12 @@ func TestReference(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	stores, err := reference.Read("../../storage/objectstore")
+	if err != nil {
+		t.Fatal(err)
+	}
 	p := &page{t: t, types: types}
+	p.target, _ = stores.Type("Target")
 	p.WriteString(referenceHead)
 	p.section("The file", "Config")
 	got := p.String()
