@@ -50,7 +50,7 @@ var codes = []Code{
 	{"node_runs", retryable, connect.CodeFailedPrecondition, plain, "Stop that node, or choose another name."},
 	{"trust_undecided", unknown, connect.CodeUnavailable, plain, "Retry the request. Run edgereel cluster trust to see whether it was applied."},
 	{"no_authority", notApplied, connect.CodeFailedPrecondition, plain, "Configure the CA key as keys.authority on every voter, or use edgereel cluster certificate."},
-	{"not_activated", retryable, connect.CodeFailedPrecondition, plain, "Upgrade every voter, then run edgereel cluster activate."},
+	{"not_activated", retryable, connect.CodeFailedPrecondition, plain, "Upgrade every node, then run edgereel cluster activate."},
 	{"token_not_yet_valid", retryable, connect.CodeUnavailable, plain, "Retry the same request, and try another node if the error persists."},
 	{"signature_missing", notApplied, connect.CodeUnauthenticated, plain, "Send the header Edgereel-Signature over HTTP. On the command line, set EDGEREEL_SIGNING_KEY."},
 	{"signature_mismatch", notApplied, connect.CodeUnauthenticated, plain, "Sign the exact request with a registered key; see docs/reference/access.md."},
@@ -203,7 +203,6 @@ var codes = []Code{
 	{"check_failed", retryable, connect.CodeUnavailable, plain, pushAgain},
 	{"upload_failed", retryable, connect.CodeUnavailable, plain, pushAgain},
 	{"storage_failed", retryable, connect.CodeUnavailable, plain, pushAgain},
-	{"report_failed", retryable, connect.CodeUnavailable, plain, pushAgain},
 	{"no_randomness", retryable, connect.CodeUnavailable, plain, pushAgain},
 
 	// Studios and releases.

@@ -9,7 +9,7 @@ import (
 type readiness uint8
 
 const (
-	// readinessUnknown is what v0.3.0 and older report. They rank equal logs by name alone.
+	// readinessUnknown is the value of a testimony that has none. Equal logs then rank by name alone.
 	readinessUnknown readiness = iota
 	readinessLeaving
 	readinessReplaying

@@ -98,8 +98,8 @@ func (d *directoryBatcher) join(shard uint32, req *edgereelv1.FindPlayerRequest)
 	return batch, uint32(len(batch.requests) - 1)
 }
 
-// send leaves a batch without results if it fails. The caller
-// learns the cause by repeating the block of one player.
+// send leaves a batch without results if it fails. The caller learns the cause by repeating the
+// block of one player.
 func (d *directoryBatcher) send(ctx context.Context, shard router.Shard, batch *directoryBatch) {
 	defer close(batch.done)
 	inTime := wait.For(ctx, batchDelay)

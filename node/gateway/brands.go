@@ -110,7 +110,7 @@ func (b brandService) setOperator(ctx context.Context, req *edgereelv1.SetOperat
 	if err == nil {
 		return &edgereelv1.SetOperatorResponse{Positions: res.GetPositions()}, nil
 	}
-	noRegistry := slices.Contains([]string{"not_activated", "registry_unavailable", "registry_undecided"}, api.DetailOf(err).GetCode())
+	noRegistry := slices.Contains([]string{"registry_unavailable", "registry_undecided"}, api.DetailOf(err).GetCode())
 	if noRegistry && b.cfg.Brands.Registered(req.GetOperator()) == nil {
 		return nil, nil
 	}

@@ -5,10 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"connectrpc.com/connect/v2"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/node/gateway"
 )
@@ -17,13 +15,11 @@ import (
 // directory's key finds the shard that knows all the same, and a leader of the first
 // release, which cannot say, stops nobody.
 func TestIssuePlayerToken(t *testing.T) {
-	old := api.Error(edgereelv1.Effect_EFFECT_NOT_APPLIED, "invalid", connect.CodeInvalidArgument, "", "no candidate")
 	for name, c := range map[string]struct {
 		claimed string
-		err     error
 		status  int
 	}{
-		"his own": {euWallet, nil, 200}, "somebody else's": {usWallet, nil, 403}, "nobody": {"", nil, 403}, "an old leader": {"", old, 200},
+		"his own": {euWallet, 200}, "somebody else's": {usWallet, 403}, "nobody": {"", 403},
 	} {
 		for _, keyless := range []bool{false, true} {
 			d := newDoor(t, func(cfg *gateway.Config) {
@@ -40,7 +36,6 @@ func TestIssuePlayerToken(t *testing.T) {
 					if asked := d.shards.asked[len(d.shards.asked)-1]; asked != "Claim@2" {
 						res.Wallet = "" // as a shard that keeps other players
 					}
-					return c.err
 				}
 				return nil
 			}

@@ -105,7 +105,7 @@ func (g *Gateway) playerWallets(ctx context.Context, player string, fresh freshn
 // whether there are any. A wallet does not know its player, so every call that names both does
 // this. Only OpenWallet must find them all; the others catch up on older wallets.
 func (g *Gateway) linkWallet(ctx context.Context, player, id string, fresh freshness) (bool, error) {
-	if g.cfg.Directory == nil {
+	if g.cfg.Directory == nil || g.cfg.Brands == nil {
 		return false, nil
 	}
 	all, err := g.playerWallets(ctx, player, fresh)

@@ -138,13 +138,11 @@ func TestCloseSession_Forgotten(t *testing.T) {
 	}
 }
 
-// Until version 8 is active, a node that knows only algorithm 1 may become the leader. Afterwards, a
-// seed that the player was already shown must keep its algorithm.
+// After the switch, a seed that the player was already shown must keep its algorithm.
 func TestCommitNext_FixesTheAlgorithm(t *testing.T) {
 	b := newBench(t, oneshard.Operator, nil)
-	b.Shard = oneshard.NewAt(t, 7)
-	b.Wallet(t, 1, oneshard.Operator, 100_000)
-	b.restart(nil)
+	algorithm := gamelogic.AlgorithmHMACChaCha20
+	b.restart(func(cfg *leader.Config) { cfg.DrawAlgorithm = func() gamelogic.Algorithm { return algorithm } })
 	visit := func(key, shown string, want gamelogic.Algorithm) {
 		t.Helper()
 		opened, err := b.openWith(key, key, shown)
@@ -165,9 +163,7 @@ func TestCommitNext_FixesTheAlgorithm(t *testing.T) {
 	visit("before", b.commitNext(t), gamelogic.AlgorithmHMACChaCha20)
 	visit("before, uncommitted", "", gamelogic.AlgorithmHMACChaCha20)
 	shown := b.commitNext(t)
-	if _, err := b.Apply(&wallet.Activate{Version: 8}); err != nil {
-		t.Fatal(err)
-	}
+	algorithm = gamelogic.AlgorithmSeedsAndStep
 	visit("across", shown, gamelogic.AlgorithmHMACChaCha20)
 	visit("after", b.commitNext(t), gamelogic.AlgorithmSeedsAndStep)
 	visit("after, uncommitted", "", gamelogic.AlgorithmSeedsAndStep)

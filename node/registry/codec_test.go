@@ -127,10 +127,10 @@ func TestCodec_Refuses(t *testing.T) {
 			t.Errorf("%q was read", text)
 		}
 	}
-	if _, err := registry.DecodeOp([]byte(`{"version":9,"new":true}`)); !errors.As(err, &version) || version.Version != 9 {
+	if _, err := registry.DecodeOp([]byte(`{"version":99,"new":true}`)); !errors.As(err, &version) || version.Version != 99 {
 		t.Errorf("newer operation: %v", err)
 	}
-	for _, newer := range []string{`{"version":5}`, `{"version":3,"rules":9}`} {
+	for _, newer := range []string{`{"version":5}`, `{"version":3,"rules":99}`} {
 		if _, err := registry.Restore([]byte(newer)); !errors.As(err, &version) {
 			t.Errorf("newer state: %v", err)
 		}

@@ -51,7 +51,7 @@
 // Operations and snapshots carry a version, and a replica stops if it reads a version
 // that it does not support. An operation's version selects the rules that Apply uses.
 // As with the ledger, the leader switches to newer rules only when every voter
-// supports them (PROTOCOL 3).
+// supports them (PROTOCOL 3). No leader is ready below [MinRules], which need only a majority.
 //
 // # Concurrency
 //

@@ -61,7 +61,8 @@ func winJackpots(h *hosts, s *script) (proof []byte) {
 }
 
 // expectJackpots checks that the ledger verifies with the claims that winJackpots left in a release's
-// data, and that the pool keeps its cap rule and its display name. The flags are for `ledger verify`.
+// data, and that the pool keeps its display name. It keeps its cap rule too, unless the cluster may
+// switch by itself. The flags are for `ledger verify`.
 func (h *hosts) expectJackpots(r released.Release, flags ...string) {
 	h.t.Helper()
 	capRule, name := uint32(3), cappedTierName
@@ -77,7 +78,11 @@ func (h *hosts) expectJackpots(r released.Release, flags ...string) {
 	}
 	listed, err := h.client.Operator(h.file.OperatorToken).ListJackpots(h.t.Context(), &edgereelv1.ListJackpotsRequest{Operator: "luna"})
 	h.must(err)
-	if pools := listed.GetJackpots(); len(pools) != 1 || pools[0].GetCapRule() != capRule || pools[0].GetPool().GetTiers()[1].GetDisplayName() != name {
+	pools := listed.GetJackpots()
+	if len(pools) == 1 && capRule == 1 && pools[0].GetCapRule() == 3 { // that switch lowers no RTP of this pool
+		capRule = 3
+	}
+	if len(pools) != 1 || pools[0].GetCapRule() != capRule || pools[0].GetPool().GetTiers()[1].GetDisplayName() != name {
 		h.t.Errorf("the brand has the pools %v, want one with cap rule %d and the display name %q", pools, capRule, name)
 	}
 }
@@ -88,4 +93,24 @@ func (h *hosts) expectPotsContinue() {
 	proof := filepath.Join(h.t.TempDir(), jackpotProof)
 	write(h.t, proof, winJackpots(h, newScript(h.cluster)))
 	h.ok(h.runAny(verifyProof(filepath.Join(h.dir, auditorDir), proof)...))
+}
+
+// expectSwitchIsShownFirst activates a cluster whose pool has cap rule 2 and several tiers.
+func (h *hosts) expectSwitchIsShownFirst() {
+	h.t.Helper()
+	const notice = "Under cap rule 3, jackpot moon of luna counts only"
+	expectAdvice := func(want bool) {
+		h.t.Helper()
+		if advice := h.run("doctor").stdout; strings.Contains(advice, "edgereel cluster activate --dry-run") != want {
+			h.t.Fatalf("doctor should name the switch: %t\n%s", want, advice)
+		}
+	}
+	if out := h.ok(h.run("cluster", "activate", "--approvals", "by-token", "--dry-run", "--json")); !strings.Contains(out, `"lowered_pools"`) {
+		h.t.Errorf("the dry run prints %s", out)
+	}
+	expectAdvice(true)
+	h.expectOutput(notice, "cluster", "activate", "--approvals", "by-token")
+	expectAdvice(false)
+	h.expectPotsContinue()
+	h.expectJackpots(released.Latest())
 }

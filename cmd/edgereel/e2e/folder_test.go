@@ -194,6 +194,9 @@ func TestOpensEarlierFolders(t *testing.T) {
 		if !r.Before(released.V050) {
 			h.expectJackpots(r)
 		}
+		if r == released.V060 {
+			h.expectSwitchIsShownFirst()
+		}
 		c.stop()
 	})
 }

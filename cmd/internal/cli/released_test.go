@@ -19,6 +19,8 @@ func removedFlags() map[string]string {
 		"node check: no --wait=":                         "it was the former name of --timeout",
 		"cluster rebalance: no --plan=":                  "it was the former name of --plan-id",
 		"studio import stake-engine: no --no-unit-stake": "only clusters of v0.2.0 needed it",
+		"cluster activate: no --draw-algorithm=":         "the activation always switches",
+		"cluster activate: no --cap-rule=":               "the activation always switches",
 	}
 	for _, verb := range []string{
 		"ledger retention set", "ledger retention hold", "ledger retention release", "ledger write-off",

@@ -22,9 +22,6 @@ const (
 // module applies tighter limits, which depend on its execution profile.
 const MaxModuleBytes = 16 << 20
 
-// MaxTableBytes is the size of the largest table that every release accepts. A larger one,
-// up to table.MaxBytes, needs Config.AwaitTables to succeed.
-const MaxTableBytes = 256 << 20
 
 // ChildJob is what a child reads from its standard input.
 type ChildJob struct {
