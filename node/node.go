@@ -237,7 +237,7 @@ func New(ctx context.Context, opts Options) (*Node, error) {
 	n.disk = &repair.Disk{Dir: n.cfg.Data, FreeBytes: opts.FreeBytes, Log: n.log}
 	n.hold = &members.Hold{
 		DataDir: n.cfg.Data, Groups: &n.groups, Registry: n.registryMachine.State,
-		ApprovalsUnchosen: func() bool { return n.approvals().Unchosen() }, IsNew: func() bool { return n.store.Boot() == 1 },
+		ApprovalsUnchosen: func() bool { return n.approvals().Unchosen() }, IsNew: func() bool { return n.store.IsNew() },
 	}
 	n.floor = &members.Floor{Registry: n.registryMachine.State, Log: n.log}
 	n.ctx, n.cancel = context.WithCancelCause(context.WithoutCancel(ctx))

@@ -428,6 +428,9 @@ type metaFile interface {
 	Sync() error
 }
 
+// IsNew reports whether Open has created the directory's node file, which starts with a count of 1.
+func (s *Store) IsNew() bool { return s.Boot() == 2 }
+
 // Boot returns the boot counter, which increases every time the directory is opened.
 func (s *Store) Boot() uint64 {
 	s.mu.Lock()

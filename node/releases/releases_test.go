@@ -86,7 +86,8 @@ func newShard(t *testing.T, host *gamelogic.Host, game games.Game) *shard {
 	m, err := host.Load(t.Context(), game.Wasm)
 	must(t, err)
 	for _, op := range []wallet.Op{
-		&wallet.Genesis{Cluster: "test", Shard: 1, Epoch: 1}, &wallet.Clock{ReadingsMS: []int64{1_700_000_000_000}}, rounds.Catalogue(m, 100_000),
+		&wallet.Genesis{Cluster: "test", Shard: 1, Epoch: 1}, &wallet.Activate{Version: wallet.MinVersion},
+		&wallet.Clock{ReadingsMS: []int64{1_700_000_000_000}}, rounds.Catalogue(m, 100_000),
 	} {
 		s.apply(t, op)
 	}
@@ -293,7 +294,6 @@ func TestService_GoesBeyondAShard(t *testing.T) {
 		d := newDesk(t)
 		d.founded()
 		first := d.ledger.State().Releases(d.game.ID)[0]
-		d.shard.apply(t, &wallet.Activate{Version: 2})
 		have := d.shard.builds(d.game.ID)
 		lost := have.Live
 		lost.Digest, lost.Version = wallet.Hash{7}, "8.0.0"
@@ -320,7 +320,6 @@ func TestService_StakeLimits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d := newDesk(t)
 		d.founded()
-		d.shard.apply(t, &wallet.Activate{Version: 2})
 		least := d.shard.builds(d.game.ID).MinStakeMinor
 		d.multiple = 10 * least
 		d.approved(d.rebuilt("dear"))
@@ -333,7 +332,6 @@ func TestService_StakeLimits(t *testing.T) {
 		d.greatest = 500
 		d.open()
 		poll.Until(t, "the shard has the limit of the configuration", time.Minute, func() bool { return d.shard.builds(d.game.ID).MaxStakeMinor == 500 })
-		d.shard.apply(t, &wallet.Activate{Version: 5})
 		poll.Until(t, "the shard has the limit of a currency", time.Minute, func() bool {
 			limits := d.shard.builds(d.game.ID).StakeLimits
 			return len(limits) == 1 && limits[0] == wallet.StakeLimit{Currency: "IDR", MinStakeMinor: least, MaxStakeMinor: 50_000_000}
@@ -352,7 +350,6 @@ func TestService_StakeAboveTheLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d := newDesk(t)
 		d.founded()
-		d.shard.apply(t, &wallet.Activate{Version: 5})
 		d.multiple = 60_000_000
 		module := d.approved(d.rebuilt("dear"))
 		d.move(registry.Live, 0)
@@ -373,7 +370,6 @@ func TestService_RaisesTheMeter(t *testing.T) {
 		have := d.shard.builds(d.game.ID)
 		early := have.Live
 		early.MeterVersion, early.FuelPerStep = 1, 1000
-		d.shard.apply(t, &wallet.Activate{Version: 4})
 		d.shard.apply(t, &wallet.Release{
 			Game: d.game.ID, RegistrySeq: d.ledger.State().AllDesired()[0].Seq, Enabled: true, Live: early,
 			MinStakeMinor: have.MinStakeMinor, MaxStakeMinor: have.MaxStakeMinor,
@@ -436,11 +432,6 @@ func TestService_FollowsTheRegistry(t *testing.T) {
 			return true
 		})
 		d.move(registry.Canary, 500)
-		<-time.After(3 * time.Second)
-		if n := d.shard.ordered(); n != 0 {
-			t.Errorf("%d orders at a shard that knows no releases yet", n)
-		}
-		d.shard.apply(t, &wallet.Activate{Version: 2})
 		poll.Until(t, "the shard runs the canary", time.Minute, func() bool {
 			b := d.shard.builds(d.game.ID)
 			return b.Canary != nil && b.Canary.Digest == wallet.Hash(second) && b.CanaryShareX10000 == 500 && b.Live.Digest == wallet.Hash(first.Module)
@@ -472,7 +463,6 @@ func TestService_WaitsForModules(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d := newDesk(t)
 		d.founded()
-		d.shard.apply(t, &wallet.Activate{Version: 2})
 		d.absent = true
 		second := d.approved(d.rebuilt("second"))
 		d.move(registry.Live, 0)

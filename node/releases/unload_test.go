@@ -13,7 +13,6 @@ import (
 	"github.com/edgereel/edgereel/node/releases"
 	"github.com/edgereel/edgereel/storage/blobs"
 	"github.com/edgereel/edgereel/testkit/poll"
-	"github.com/edgereel/edgereel/wallet"
 )
 
 // promote makes a further version of the desk's game live. Its module is at the other node.
@@ -38,7 +37,6 @@ func TestService_LoadsARetiredVersionOnlyWhileItIsUsed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d := newDesk(t)
 		d.founded()
-		d.shard.apply(t, &wallet.Activate{Version: 2})
 		must(t, d.service.Close())
 		d.absent = true
 		lost := d.approved(d.rebuilt("lost"))
