@@ -57,3 +57,15 @@ func TestDirectory_RefusesEntriesOfAnotherShard(t *testing.T) {
 		}
 	}
 }
+
+// A shard follows the oldest supported version during a rolling upgrade, and must still open wallets.
+func TestOpenClaimed_BeforeAndAfterTheActivation(t *testing.T) {
+	for _, version := range []uint8{wallet.MinVersion, wallet.Version} {
+		b := newBenchAt(t, version, &counted{})
+		b.backOffice()
+		open := &edgereelv1.OpenClaimedRequest{Wallet: wallet.ID{9}.String(), Currency: "EUR", Player: "ben"}
+		if _, err := serve[*edgereelv1.OpenWalletResponse](b, open, ""); err != nil {
+			t.Errorf("at version %d: %v", version, err)
+		}
+	}
+}
