@@ -100,7 +100,7 @@ func TestNewestRust(t *testing.T) {
 func TestNewestRust_Project(t *testing.T) {
 	tier.CI(t)
 	rustc, dir := newestRustc(t), t.TempDir()
-	project, err := sdk.Project("rust", "owl-run", "Owl Run")
+	project, err := sdk.ProjectFrom("rust", sdk.Starter, "owl-run", "Owl Run")
 	if err != nil {
 		t.Fatal(err)
 	}

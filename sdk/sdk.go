@@ -43,14 +43,9 @@ var kits = map[string]struct{ from, to string }{
 // Languages lists the kits, in the order they are shown.
 func Languages() []string { return []string{"rust", "assemblyscript", "c", "go"} }
 
-// Project returns the files of a new project, keyed by slash-separated path: the kit,
-// a small game, its PAR sheet and a README. id is the game's ID and title is its
-// display name. Project does not validate either.
-func Project(language, id, title string) (map[string][]byte, error) {
-	return ProjectFrom(language, Starter, id, title)
-}
-
-// ProjectFrom is like Project, but starts from the given template.
+// ProjectFrom returns the files of a new project, keyed by slash-separated path: the kit, the
+// template's game, its PAR sheet and a README. id is the game's ID and title is its display name.
+// Neither is validated.
 func ProjectFrom(language, template, id, title string) (map[string][]byte, error) {
 	kit, ok := kits[language]
 	if !ok {

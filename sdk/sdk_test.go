@@ -23,7 +23,7 @@ func TestProject(t *testing.T) {
 		wants["rust"] = append(wants["rust"], "edgereel/src/slot/"+name+".rs")
 	}
 	for _, language := range sdk.Languages() {
-		files, err := sdk.Project(language, "owl-run", "Owl Run")
+		files, err := sdk.ProjectFrom(language, sdk.Starter, "owl-run", "Owl Run")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -43,7 +43,7 @@ func TestProject(t *testing.T) {
 			t.Errorf("%s: the game is named %d times", language, named)
 		}
 	}
-	if _, err := sdk.Project("cobol", "a", "A"); !errors.Is(err, sdk.ErrUnknownLanguage) || !strings.Contains(err.Error(), "assemblyscript") {
+	if _, err := sdk.ProjectFrom("cobol", sdk.Starter, "a", "A"); !errors.Is(err, sdk.ErrUnknownLanguage) || !strings.Contains(err.Error(), "assemblyscript") {
 		t.Errorf("%v", err)
 	}
 }

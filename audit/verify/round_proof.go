@@ -33,8 +33,7 @@ type Proved struct {
 
 // OpenProof checks that one of the verifier keys has signed a tree that includes the records of a
 // proof file, and that they make up a closed round. The caller still has to check the records'
-// results with [fairness.CheckRecords], to replay the round, and to check its price and the order
-// of its seeds.
+// results, to replay the round, and to check its price and the order of its seeds.
 func OpenProof(text []byte, keys []string) (*Proved, []*edgereelv1.JournalEntry, error) {
 	file, signed, err := roundproof.Open(text, keys)
 	if err != nil {

@@ -275,7 +275,7 @@ func TestProof_Golden(t *testing.T) {
 	}
 }
 
-// checkProof opens a proof and checks the results of its records, as `round verify` does.
+// checkProof opens a proof and checks the results of its records.
 func checkProof(text []byte, keys []string) (*Proved, error) {
 	proved, records, err := OpenProof(text, keys)
 	if err == nil {

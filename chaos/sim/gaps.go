@@ -50,16 +50,3 @@ func (r *Result) wait(from, to int64) {
 		}
 	}
 }
-
-// Gaps returns, for each injected fault of the given kind, the longest time that a
-// player waited for an acknowledgement. The result is in ascending order.
-func (r *Result) Gaps(kind Kind) []time.Duration {
-	var gaps []time.Duration
-	for _, f := range r.Faults {
-		if f.Fault.Kind == kind {
-			gaps = append(gaps, f.Gap)
-		}
-	}
-	slices.Sort(gaps)
-	return gaps
-}

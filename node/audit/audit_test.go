@@ -48,11 +48,11 @@ func newPlayed(t *testing.T) *played {
 	t.Helper()
 	p := &played{Shard: oneshard.New(t)}
 	p.audit = &audit.Service{
-		Node: "n", Modules: rounds.Hosted{Host: p.Host}, Seeds: p.Ring, Replicas: []audit.Replica{{Shard: oneshard.Number, State: p.Shard, Journal: p.Shard}},
+		Node: "n", Modules: oneshard.Hosted{Host: p.Host}, Seeds: p.Ring, Replicas: []audit.Replica{{Shard: oneshard.Number, State: p.Shard, Journal: p.Shard}},
 	}
 	id := p.Wallet(t, 1, oneshard.Operator, 1_000_000).String()
 	service := leader.New(leader.Config{
-		Node: "n", Shard: oneshard.Number, Group: p.Shard, Journal: p.Shard, Modules: rounds.Hosted{Host: p.Host}, Seeds: p.Ring, Directory: p.Directory,
+		Node: "n", Shard: oneshard.Number, Group: p.Shard, Journal: p.Shard, Modules: oneshard.Hosted{Host: p.Host}, Seeds: p.Ring, Directory: p.Directory,
 		Metrics: silent{}, Now: time.Now, Rand: rand.Reader, Logger: slog.New(slog.DiscardHandler),
 	})
 	who := &edgereelv1.Principal{Operator: oneshard.Operator, Wallet: id}
@@ -279,7 +279,7 @@ func readAll(t *testing.T, client edgereelv1connect.AuditServiceClient, from, to
 func TestReplay_OtherBudget(t *testing.T) {
 	p := newPlayed(t)
 	for fuel, want := range map[uint64]string{0: "", 1: "different fuel budget"} {
-		r := audit.NewReplayer(rounds.Hosted{Host: p.Host}, p.Ring)
+		r := audit.NewReplayer(oneshard.Hosted{Host: p.Host}, p.Ring)
 		release := &wallet.Release{}
 		checks, told := 0, ""
 		err := p.Scan(1, p.last, func(rec journal.Record) error {

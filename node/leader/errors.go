@@ -86,9 +86,6 @@ func reason(e *consensus.Error) error {
 	return e.Err
 }
 
-// Leader returns the leader that an error redirects to, or "".
-func Leader(err error) string { return meshcall.Leader(err) }
-
 func effect(e wallet.Effect) edgereelv1.Effect {
 	switch e {
 	case wallet.NotApplied:

@@ -18,7 +18,6 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/node/leader"
-	"github.com/edgereel/edgereel/node/rounds"
 	"github.com/edgereel/edgereel/node/seeds"
 	"github.com/edgereel/edgereel/testkit/oneshard"
 	"github.com/edgereel/edgereel/wallet"
@@ -68,7 +67,7 @@ func newBench(t *testing.T, operator string, change func(*leader.Config)) *bench
 // restart has another service lead the same shard.
 func (b *bench) restart(change func(*leader.Config)) {
 	cfg := leader.Config{
-		Node: "n", Shard: oneshard.Number, Group: b.Shard, Journal: b.Shard, Modules: rounds.Hosted{Host: b.Host}, Seeds: b.Ring, Directory: b.Directory,
+		Node: "n", Shard: oneshard.Number, Group: b.Shard, Journal: b.Shard, Modules: oneshard.Hosted{Host: b.Host}, Seeds: b.Ring, Directory: b.Directory,
 		Metrics: b.metrics, Now: func() time.Time { return b.now }, Rand: rand.Reader, Logger: slog.New(slog.NewTextHandler(b.log, nil)),
 		HidesDraws: func(wallet.Hash) bool { return false },
 	}
@@ -254,7 +253,7 @@ func TestSeedKeys(t *testing.T) {
 	session := b.open(t)
 	own := b.service
 	b.service = leader.New(leader.Config{
-		Node: "n", Shard: oneshard.Number, Group: b.Shard, Journal: b.Shard, Modules: rounds.Hosted{Host: b.Host}, Seeds: other, Directory: b.Directory,
+		Node: "n", Shard: oneshard.Number, Group: b.Shard, Journal: b.Shard, Modules: oneshard.Hosted{Host: b.Host}, Seeds: other, Directory: b.Directory,
 		Metrics: b.metrics, Now: time.Now, Rand: rand.Reader, Logger: slog.New(slog.DiscardHandler),
 	})
 	entries := b.Entries()

@@ -8,6 +8,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/node/leader"
+	"github.com/edgereel/edgereel/node/mesh/meshcall"
 	"github.com/edgereel/edgereel/testkit/oneshard"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -165,8 +166,8 @@ func TestResolveRound_PlayOnCutShort(t *testing.T) {
 		return &consensus.Error{Effect: wallet.NotAppliedRetryable, Code: consensus.CodeNotLeader, Leader: "next"}
 	})
 	refused(t, err, unknown, "not_leader")
-	if leader.Leader(err) != "next" {
-		t.Errorf("the next leader is %q", leader.Leader(err))
+	if meshcall.Leader(err) != "next" {
+		t.Errorf("the next leader is %q", meshcall.Leader(err))
 	}
 	frozen := func() error {
 		_, err := b.Apply(&wallet.NewEpoch{Cluster: "recovered", Epoch: 2})

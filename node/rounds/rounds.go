@@ -26,17 +26,6 @@ type Modules interface {
 	Game(digest [32]byte) gamelogic.Game
 }
 
-// Hosted adapts a gamelogic.Host to the Modules interface.
-type Hosted struct{ Host *gamelogic.Host }
-
-// Game returns the module with the given digest, or nil if it is not loaded.
-func (h Hosted) Game(digest [32]byte) gamelogic.Game {
-	if m := h.Host.Module(digest); m != nil {
-		return m
-	}
-	return nil
-}
-
 // These errors mean that this node cannot evaluate a step, although another node may
 // be able to.
 var (

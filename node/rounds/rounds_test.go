@@ -56,7 +56,7 @@ func (f *fixture) prepare(t *testing.T) {
 
 func (f *fixture) evaluate(t *testing.T, play rounds.Player) (wallet.Op, error) {
 	t.Helper()
-	return rounds.Evaluate(t.Context(), rounds.Hosted{Host: f.Host}, play, wallet.Meta{Actor: "player"}, f.req, f.ev, [32]byte{7})
+	return rounds.Evaluate(t.Context(), oneshard.Hosted{Host: f.Host}, play, wallet.Meta{Actor: "player"}, f.req, f.ev, [32]byte{7})
 }
 
 // TestEvaluate_SameStateSameOperation: pooled and fresh instances agree to the
@@ -220,7 +220,7 @@ func TestEvaluate_Opening(t *testing.T) {
 		f.req.Action, f.req.Choice = a.ID, 0
 		_, err := f.evaluate(t, look)
 		refusedAction(t, err)
-		op, err := rounds.Again(t.Context(), rounds.Hosted{Host: f.Host}, wallet.Meta{}, f.req, f.ev, [32]byte{7})
+		op, err := rounds.Again(t.Context(), oneshard.Hosted{Host: f.Host}, wallet.Meta{}, f.req, f.ev, [32]byte{7})
 		if refusal := (*wallet.Refusal)(nil); op == nil && !errors.As(err, &refusal) {
 			t.Errorf("a verifier cannot ask the module for %s: %v", a.Name, err)
 		}
@@ -362,7 +362,7 @@ func TestEvaluate_EarlierMeter(t *testing.T) {
 			fuel[version] = out.Fuel
 			return out, err
 		})
-		if err != nil || rounds.Check(rounds.Hosted{Host: f.Host}, m.Digest(), version, build.FuelPerStep) != nil {
+		if err != nil || rounds.Check(oneshard.Hosted{Host: f.Host}, m.Digest(), version, build.FuelPerStep) != nil {
 			t.Fatalf("version %d: %v", version, err)
 		}
 	}
@@ -383,8 +383,8 @@ func TestEvaluate_EarlierMeter(t *testing.T) {
 		if f.ev.MeterVersion, f.ev.FuelPerStep = version, uint64(fuel[3]-1); version == 0 {
 			f.ev.FuelPerStep = 0 // the first ledgers name neither
 		}
-		op, err := rounds.Evaluate(t.Context(), rounds.Hosted{Host: host}, gamelogic.Game.Play, wallet.Meta{}, f.req, f.ev, [32]byte{7})
-		again, errAgain := rounds.Again(t.Context(), rounds.Hosted{Host: host}, wallet.Meta{}, f.req, f.ev, [32]byte{7})
+		op, err := rounds.Evaluate(t.Context(), oneshard.Hosted{Host: host}, gamelogic.Game.Play, wallet.Meta{}, f.req, f.ev, [32]byte{7})
+		again, errAgain := rounds.Again(t.Context(), oneshard.Hosted{Host: host}, wallet.Meta{}, f.req, f.ev, [32]byte{7})
 		if err != nil || errAgain != nil || op.Kind() != want || !bytes.Equal(wallet.EncodeOp(op), wallet.EncodeOp(again)) {
 			t.Errorf("version %d: %+v and %+v, %v, %v", version, op, again, err, errAgain)
 		}

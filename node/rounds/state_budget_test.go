@@ -7,6 +7,7 @@ import (
 
 	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/node/rounds"
+	"github.com/edgereel/edgereel/testkit/oneshard"
 	"github.com/edgereel/edgereel/testkit/samplesettings"
 	"github.com/edgereel/edgereel/testkit/tier"
 	"github.com/edgereel/edgereel/wallet"
@@ -50,7 +51,7 @@ func TestEvaluate_AbandonedRoundsStopOnlyTheirOperator(t *testing.T) {
 	plays := func(operator, game string, want bool) {
 		t.Helper()
 		req, ev := prepare(operator, game)
-		_, err := rounds.Evaluate(t.Context(), rounds.Hosted{Host: f.Host}, gamelogic.Game.Play, wallet.Meta{}, req, ev, [32]byte{7})
+		_, err := rounds.Evaluate(t.Context(), oneshard.Hosted{Host: f.Host}, gamelogic.Game.Play, wallet.Meta{}, req, ev, [32]byte{7})
 		refusal, refused := errors.AsType[*wallet.Refusal](err)
 		if want && err != nil || !want && (!refused || refusal.Code != wallet.CodeStateBudget) {
 			t.Errorf("with %v, %s of operator %s returned %v", sh.StateBudgets(), game, operator, err)

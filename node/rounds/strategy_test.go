@@ -9,6 +9,7 @@ import (
 
 	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/node/rounds"
+	"github.com/edgereel/edgereel/testkit/oneshard"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -46,7 +47,7 @@ func (f *fixture) goOn(t *testing.T) {
 // were those of the strategy; and the ledger shows whoever chose otherwise for him.
 func TestEvaluate_Strategy(t *testing.T) {
 	f := left(t)
-	modules := rounds.Hosted{Host: f.Host}
+	modules := oneshard.Hosted{Host: f.Host}
 	for steps, chosen := 0, false; ; steps++ {
 		op, err := f.evaluate(t, gamelogic.Game.Play)
 		if err != nil {

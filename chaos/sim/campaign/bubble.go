@@ -13,9 +13,6 @@ import (
 // starts the test runner itself. The runner takes over the command line and exits the
 // process, so use a dedicated process.
 
-// Main calls Each with a single simulation.
-func Main(settle time.Duration, f func(t *testing.T) int) { Each(settle, f) }
-
 // Each runs the simulations in sequence, each in its own synctest bubble. It exits the
 // process with the first non-zero code that a simulation returns, or with 0. settle is
 // how long, in virtual time, Each waits after a simulation for the remaining

@@ -99,6 +99,24 @@ func (s *script) record(questions []question) (reads []keptRead) {
 	return reads
 }
 
+// forgetCapRule removes from the recorded responses what the switch of the cap rule changes. A
+// cluster of v0.5.0 switches by itself, because that lowers no RTP of its pool.
+func (k *kept) forgetCapRule() {
+	for _, read := range k.Reads {
+		response, _ := read.Response.(map[string]any)
+		answer, _ := response["answer"].(map[string]any)
+		if brand, _ := answer["brand"].(map[string]any); brand["operator"] == "luna" {
+			delete(brand, "revision")
+			delete(brand, "changedAtMs")
+		}
+		pools, _ := answer["jackpots"].([]any)
+		for _, listed := range pools {
+			pool, _ := listed.(map[string]any)
+			delete(pool, "maxCostMinor")
+		}
+	}
+}
+
 // expectReads repeats the calls. Each response must have the recorded values, and may have more.
 func (c *cluster) expectReads(reads []keptRead) {
 	c.t.Helper()

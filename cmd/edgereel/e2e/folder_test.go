@@ -168,6 +168,9 @@ func TestOpensEarlierFolders(t *testing.T) {
 			t.Fatalf("the release has the tarballs %q: %v", tarballs, err)
 		}
 		dir, k := unpackFolder(t, tarballs[0])
+		if r == released.V050 {
+			k.forgetCapRule()
+		}
 		if !r.Before(released.V040) && len(bookingsOf(t, dir, k.owedWin(t))) > 0 {
 			t.Fatal("the stored casino has already booked the win in the outbox")
 		}

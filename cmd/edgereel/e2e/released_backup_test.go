@@ -66,6 +66,9 @@ func unpackWithBackup(t *testing.T, r released.Release) (dir string, k *kept) {
 	t.Helper()
 	dir, k = unpackFolder(t, storedBy(r).folder())
 	unpack(t, storedBy(r).part("backup"), devBackup(dir))
+	if r == released.V050 {
+		k.forgetCapRule()
+	}
 	return dir, k
 }
 

@@ -9,7 +9,6 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/node/leader"
-	"github.com/edgereel/edgereel/node/rounds"
 	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/storage/memfs"
 	"github.com/edgereel/edgereel/testkit/oneshard"
@@ -26,7 +25,7 @@ func (noMetrics) Evaluated(string, time.Duration)                 {}
 func playCometSpins(t *testing.T, players int, operations uint64) *oneshard.Shard {
 	shard := oneshard.New(t)
 	service := leader.New(leader.Config{
-		Node: "n", Shard: oneshard.Number, Group: shard, Journal: shard, Modules: rounds.Hosted{Host: shard.Host}, Seeds: shard.Ring, Directory: shard.Directory,
+		Node: "n", Shard: oneshard.Number, Group: shard, Journal: shard, Modules: oneshard.Hosted{Host: shard.Host}, Seeds: shard.Ring, Directory: shard.Directory,
 		Metrics: noMetrics{}, Now: time.Now, Rand: rand.Reader, Logger: slog.New(slog.DiscardHandler),
 	})
 	var next []*edgereelv1.PlayRequest

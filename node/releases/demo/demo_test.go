@@ -12,7 +12,6 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/node/leader"
-	"github.com/edgereel/edgereel/node/rounds"
 	"github.com/edgereel/edgereel/testkit/oneshard"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -34,7 +33,7 @@ func heapBytes() int {
 func TestDemo(t *testing.T) {
 	const game = "harbor-lines"
 	source, now, tick := &leadingShard{Shard: oneshard.New(t)}, time.Now(), time.Second
-	demos := New(Config{Modules: rounds.Hosted{Host: source.Host}, Now: func() time.Time { return now }, Rand: rand.Reader})
+	demos := New(Config{Modules: oneshard.Hosted{Host: source.Host}, Now: func() time.Time { return now }, Rand: rand.Reader})
 	walletOf := func(visitor int) string { return wallet.ID{1, byte(visitor), byte(visitor >> 8)}.String() }
 	expect := func(code string, visitor int, req proto.Message) {
 		t.Helper()
