@@ -7,6 +7,9 @@ import (
 	"time"
 )
 
+// shownViolations limits the violations that Result.String prints.
+const shownViolations = 20
+
 // String returns a report of the run, with one line per fault.
 func (r *Result) String() string {
 	var b strings.Builder

@@ -24,9 +24,6 @@ import (
 // run to be conclusive.
 const leastAcknowledged = 60
 
-// shownViolations limits the violations that Result.String prints.
-const shownViolations = 20
-
 // Config describes a run.
 type Config struct {
 	Cluster ClusterConfig

@@ -60,7 +60,7 @@ func (cfg *Config) setDefaults() {
 // run to be conclusive.
 const leastAcknowledged = 60
 
-// shownViolations limits the violations that Result.String prints.
+// shownViolations limits the violations that are kept or printed.
 const shownViolations = 20
 
 // Result is the outcome of a run.

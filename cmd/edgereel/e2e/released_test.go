@@ -24,13 +24,19 @@ var moving = []string{
 
 // changedAnswers lists the deliberate differences from the latest release's responses, with the reasons.
 var changedAnswers = map[string]string{
+	`UpgradeService/Hold {"draw_algorithm":2}: status: 400 in place of 200`:            alwaysSwitches,
+	`UpgradeService/Hold {"draw_algorithm":2}: answer.pending: missing`:                alwaysSwitches,
+	`UpgradeService/Hold {"cap_rule":2}: status: 400 in place of 200`:                  alwaysSwitches,
+	`UpgradeService/Hold {"cap_rule":2}: answer.pending: missing`:                      alwaysSwitches,
+	`UpgradeService/Hold {"cap_rule":3}: status: 400 in place of 200`:                  alwaysSwitches,
+	`UpgradeService/Hold {"cap_rule":3}: answer.pending: missing`:                      alwaysSwitches,
 	"edgereel cluster activate --draw-algorithm 2 --cap-rule 2: exit: 2 in place of 0": alwaysSwitches,
 	"edgereel cluster activate --cap-rule 3: exit: 2 in place of 0":                    alwaysSwitches,
 	"edgereel cluster activate --cap-rule 3 --dry-run --json: exit: 2 in place of 0":   alwaysSwitches,
 	"edgereel cluster activate --cap-rule 3 --dry-run --json: prints: missing":         alwaysSwitches,
 }
 
-const alwaysSwitches = "the flags are gone, because the activation always switches"
+const alwaysSwitches = "the flags and fields are gone, because the activation always switches"
 
 // TestReleased_Answers makes the calls of scripts and clients written for the latest release, and
 // compares the responses with those that it gave.
