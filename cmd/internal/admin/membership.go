@@ -84,9 +84,10 @@ func (c *Client) endRights(ctx context.Context, node string) error {
 	return nil
 }
 
-// isFromOlderRelease reports whether a node refused a request because it runs v0.8.0, which lacks one of its fields.
+// isFromOlderRelease reports whether a node does not know a request. v0.8.0 lacks some fields. An
+// older node may lack the call, and `cluster upgrade` must still reach it to say that it cannot roll.
 func isFromOlderRelease(err error) bool {
-	return client.CodeOf(err) == "unknown_field"
+	return client.CodeOf(err) == "unknown_field" || client.CodeOf(err) == "unknown_procedure"
 }
 
 // expelFromOthers removes the node from the Raft groups in which it is not a voter. An
