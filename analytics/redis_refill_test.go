@@ -166,6 +166,9 @@ func TestRedis_Refill(t *testing.T) {
 		defer stop()
 		pause(t, time.Minute)
 		wantIDs(t, "the stream", sorted(idsOf(streamEvents(t, server))), sorted(ids))
+		if redisDo(t, server, "HGET", "{events}:cursors", "starts") == nil {
+			t.Error("the migration was not recorded")
+		}
 	})
 	run("a full server is trimmed", func(t *testing.T, l *ledger, server *redisclient.Client, p analytics.Pipeline) {
 		sink := p.Sink.(*redissink.Sink)

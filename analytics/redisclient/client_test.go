@@ -13,17 +13,17 @@ import (
 
 func TestParseURL(t *testing.T) {
 	for url, change := range map[string]func(*settings){
-		"redis://":                              func(*settings) {},
-		"redis://?protocol=3&max_retries=5&db=": func(*settings) {},
-		"redis://ann:p%40ss@[::1]:7000/2/":      func(s *settings) { s.user, s.password, s.address, s.database = "ann", "p@ss", "[::1]:7000", 2 },
-		"redis://ann@localhost/2?db=3":          func(s *settings) { s.user, s.database = "ann", 3 },
-		"rediss://?skip_verify=1":               func(s *settings) { s.useTLS, s.skipVerify = true, true },
-		"unix://:pw@/run/redis.sock?db=1":       func(s *settings) { s.network, s.address, s.password, s.database = "unix", "/run/redis.sock", "pw", 1 },
+		"redis://":                         func(*settings) {},
+		"redis://?db=":                     func(*settings) {},
+		"redis://ann:p%40ss@[::1]:7000/2/": func(s *settings) { s.user, s.password, s.address, s.database = "ann", "p@ss", "[::1]:7000", 2 },
+		"redis://ann@localhost/2?db=3":     func(s *settings) { s.user, s.database = "ann", 3 },
+		"rediss://?skip_verify=1":          func(s *settings) { s.useTLS, s.skipVerify = true, true },
+		"unix://:pw@/run/redis.sock?db=1":  func(s *settings) { s.network, s.address, s.password, s.database = "unix", "/run/redis.sock", "pw", 1 },
 		"redis://?read_timeout=60&dial_timeout=1s": func(s *settings) {
 			s.readTimeout, s.writeTimeout, s.dialTimeout = time.Minute, time.Minute, time.Second
 		},
-		"redis://?idle_timeout=-1&max_conn_age=1h":  func(s *settings) { s.maxIdleTime, s.maxLifetime = 0, time.Hour },
-		"redis://?pool_size=7&max_active_conns=100": func(s *settings) { s.poolSize = 7 },
+		"redis://?conn_max_idle_time=-1&conn_max_lifetime=1h": func(s *settings) { s.maxIdleTime, s.maxLifetime = 0, time.Hour },
+		"redis://?pool_size=7&max_active_conns=100":           func(s *settings) { s.poolSize = 7 },
 	} {
 		want := settings{
 			network: "tcp", address: "localhost:6379", poolSize: 10 * runtime.GOMAXPROCS(0), maxIdleTime: 30 * time.Minute,
@@ -35,6 +35,7 @@ func TestParseURL(t *testing.T) {
 		}
 	}
 	for _, url := range []string{
+		"redis://?max_retries=5", "redis://?idle_timeout=1",
 		"secret:6379", "http://:secret@host", "redis://:secret%@host", "redis://:1/secret@host", "redis://:1?secret@host", "unix://:secret@",
 		"redis://host/1/2", "redis://host?db=secret", "redis://host?read_timeout=secret", "redis://host?skip_verify=true",
 	} {

@@ -6,23 +6,15 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"maps"
 	"net"
 	"net/url"
 	"runtime"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
 )
 
 var errForm = errors.New("it must have the form redis://[USER:PASSWORD@]HOST:PORT[/DATABASE], or rediss:// for TLS")
-
-// ignoredOptions tuned the client of v0.3.0 and v0.4.0, so URLs may still have them.
-var ignoredOptions = []string{
-	"protocol", "max_retries", "min_retry_backoff", "max_retry_backoff", "pool_fifo", "pool_timeout", "min_idle_conns", "max_idle_conns",
-	"max_concurrent_dials", "pipeline_pool_size", "pipeline_read_buffer_size", "pipeline_write_buffer_size", "conn_max_lifetime_jitter",
-}
 
 // settings are the content of a URL. A duration of zero means no limit.
 type settings struct {
@@ -58,15 +50,15 @@ func parseURL(text string) (settings, error) {
 	s.dialTimeout = option(q, "dial_timeout", 5*time.Second, parseLimit)
 	s.readTimeout = option(q, "read_timeout", 5*time.Second, parseLimit)
 	s.writeTimeout = option(q, "write_timeout", s.readTimeout, parseLimit)
-	s.maxIdleTime = option(q, "conn_max_idle_time", option(q, "idle_timeout", 30*time.Minute, parseLimit), parseLimit)
-	s.maxLifetime = option(q, "conn_max_lifetime", option(q, "max_conn_age", 0, parseLimit), parseLimit)
+	s.maxIdleTime = option(q, "conn_max_idle_time", 30*time.Minute, parseLimit)
+	s.maxLifetime = option(q, "conn_max_lifetime", 0, parseLimit)
 	s.poolSize = cmp.Or(max(0, option(q, "pool_size", 0, strconv.Atoi)), 10*runtime.GOMAXPROCS(0))
 	if limit := option(q, "max_active_conns", 0, strconv.Atoi); limit > 0 {
 		s.poolSize = min(s.poolSize, limit)
 	}
-	maps.DeleteFunc(q.values, func(name string, _ []string) bool { return slices.Contains(ignoredOptions, name) })
 	if len(q.values) > 0 { // the name could be the end of a password that contains "?"
-		return settings{}, errors.New("it has an unknown option after the question mark; docs/reference/analytics.md lists the options")
+		return settings{}, errors.New("it has an unknown option after the question mark; keep only db, client_name, skip_verify (with rediss://), " +
+			"dial_timeout, read_timeout, write_timeout, conn_max_idle_time, conn_max_lifetime, pool_size and max_active_conns")
 	}
 	return s, q.err
 }

@@ -52,15 +52,15 @@ func (s *Sink) ClaimScope(ctx context.Context, scope string) (string, error) {
 	return redis.String(s.Client.Do(ctx, "HGET", s.cursorsKey(), "scope"))
 }
 
-// read returns a field of the hash, or "". The hash of v0.3.0 has "filled", but no "starts".
+// read returns a field of the hash, or "".
 func (s *Sink) read(ctx context.Context, field string) (string, error) {
-	values, err := redis.ByteSlices(s.Client.Do(ctx, "HMGET", s.cursorsKey(), "starts", "filled", field))
+	values, err := redis.ByteSlices(s.Client.Do(ctx, "HMGET", s.cursorsKey(), "starts", field))
 	if err != nil {
 		return "", err
-	} else if values[0] == nil && values[1] == nil {
+	} else if values[0] == nil {
 		return "", analytics.ErrEmpty
 	}
-	return string(values[2]), nil
+	return string(values[1]), nil
 }
 
 // Starts implements analytics.Starting.
@@ -98,7 +98,7 @@ if redis.call('HEXISTS', cursors, 'filled') == 1 and redis.call('XLEN', stream) 
   redis.call('DEL', cursors)
 end
 local filled = redis.call('HEXISTS', cursors, 'filled') == 1
-local started = filled or redis.call('HEXISTS', cursors, 'starts') == 1
+local started = redis.call('HEXISTS', cursors, 'starts') == 1
 if not filled and redis.call('XLEN', stream) > 0 then
   local fields = redis.call('XRANGE', stream, '-', '+', 'COUNT', 1)[1][2]
   if fields[5] ~= 'operator' or fields[7] ~= 'event' then
@@ -108,7 +108,7 @@ if not filled and redis.call('XLEN', stream) > 0 then
 end
 `
 
-var startStream = redis.NewScript(2, prologue+`
+var startStream = redis.NewScript(2, prologue+migrateCursors+`
 if not started then
   redis.call('HSET', cursors, unpack(ARGV))
 end

@@ -2,8 +2,6 @@ package sqlstore
 
 import (
 	"context"
-	"maps"
-	"slices"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 )
@@ -64,59 +62,4 @@ func findReversedKinds(ctx context.Context, tx dbTx, rows []transaction) error {
 	var kind string
 	return tx.queryEach(ctx, "SELECT kind FROM transactions WHERE transaction_id = $1 AND wallet = $2 AND amount_minor = $3", originals, []any{&kind},
 		func(i int) { unknown[i].reversedKind = kind })
-}
-
-// completeCorrections derives the sums that an earlier release has not kept from the payments. It
-// needs the lock on store_state.
-func completeCorrections(ctx context.Context, tx dbTx) error {
-	var a accountPeriod
-	outdated := map[string]map[account]bool{}
-	parts := "0"
-	for _, column := range []string{"chargebacks_minor", "manual_corrections_minor", "reversed_deposits_minor", "reversed_withdrawals_minor"} {
-		parts = tx.plus(parts, "COALESCE("+column+", 0)")
-	}
-	err := tx.query(ctx, "SELECT "+accountColumns+", day FROM daily_balances AS b FULL JOIN daily_corrections AS c USING ("+accountKeys+
-		") WHERE day >= (SELECT details_from_day FROM store_state) AND (COALESCE(b.transactions, 0) <> COALESCE(c.transactions, 0) OR COALESCE(corrections_minor, 0) <> "+parts+")",
-		nil, a.fields(&a.period), func() {
-			if outdated[a.period] == nil {
-				outdated[a.period] = map[account]bool{}
-			}
-			outdated[a.period][a.account] = true
-		})
-	for _, day := range slices.Sorted(maps.Keys(outdated)) {
-		if err == nil {
-			err = recountCorrections(ctx, tx, day, outdated[day])
-		}
-	}
-	return err
-}
-
-func recountCorrections(ctx context.Context, tx dbTx, day string, accounts map[account]bool) error {
-	rows, err := selectRows[transaction](ctx, tx, "SELECT "+transactionColumns+" FROM transactions WHERE day = $1 AND kind NOT IN ('deposit', 'withdraw')", day)
-	if err != nil {
-		return err
-	}
-	if err := findReversedKinds(ctx, tx, rows); err != nil {
-		return err
-	}
-	in, key := increments{}, totalKey{cell: cell{day: day}}
-	for i := range rows {
-		in.addCorrection(&rows[i])
-	}
-	var count int64
-	err = tx.query(ctx, "SELECT "+accountColumns+", COUNT(*) FROM transactions WHERE day = $1 AND kind IN ('deposit', 'withdraw') GROUP BY "+accountColumns,
-		[]any{day}, []any{&key.operator, &key.currency, &key.exponent, &count}, func() { in.add(dailyCorrections, key, sums{count}) })
-	if err != nil {
-		return err
-	}
-	// The other accounts' sums are complete, even if their payments have been deleted since.
-	maps.DeleteFunc(in[dailyCorrections], func(k totalKey, _ []sums) bool { return !accounts[account{k.operator, k.currency, k.exponent}] })
-	var keys [][]any
-	for a := range accounts {
-		keys = append(keys, []any{day, a.operator, a.currency, a.exponent})
-	}
-	if err := tx.execEach(ctx, "DELETE FROM daily_corrections WHERE ("+accountKeys+") = ($1, $2, $3, $4)", keys); err != nil {
-		return err
-	}
-	return dailyCorrections.update(ctx, tx, add, in[dailyCorrections])
 }

@@ -76,13 +76,15 @@ func testCorrectionsOfEarlierReleases(t *testing.T, database newDatabase) {
 		return f.splits()
 	}
 	equal(t, "sums from v0.3.0", restart(), splitDisputes)
-	equal(t, "the schema version, which v0.4.0 must accept", f.count("applied_migrations"), 5)
+	equal(t, "the schema version, which v0.8.0 must accept", f.count("applied_migrations"), 5)
 
-	// After a rollback, v0.4.0 has voided one day and copied another.
+	// After a rollback from v0.5.0, v0.4.0 has voided one day and copied another.
 	f.execute("UPDATE daily_corrections SET day = '2026-03-13' WHERE day = '2026-03-12'")
 	equal(t, "a day that v0.4.0 copied", f.splits()[2], notSplit)
-	equal(t, "sums after the second upgrade", restart(), splitDisputes)
+	equal(t, "that day once the migration is recorded", restart()[2], notSplit)
+	f.execute(forgetAdditions)
+	equal(t, "sums after the migration", restart(), splitDisputes)
 
-	f.execute("DROP TABLE daily_corrections; DROP TABLE lost_intervals; DELETE FROM transactions WHERE day = '2026-03-10'")
+	f.execute(forgetAdditions + "; DROP TABLE daily_corrections; DROP TABLE lost_intervals; DELETE FROM transactions WHERE day = '2026-03-10'")
 	equal(t, "sums from v0.4.0 with a deleted day", restart(), []string{notSplit, notSplit, splitDisputes[2], notSplit})
 }

@@ -14,19 +14,19 @@ import (
 //go:embed migrations/*.sql
 var migrations embed.FS
 
-//go:embed additions.sql
-var additions string
+// schemaVersion counts the migrations in applied_migrations. A release refuses a database that has
+// more than it knows, so migration 006, which v0.8.0 can work with, is recorded elsewhere.
+const schemaVersion = 5
 
 var errNotMigrated = errors.New("the database had not been migrated when the report began")
 
 // checkMigrated refuses a snapshot that lacks a migration. PostgreSQL takes the snapshot before a
 // query waits for a migration's locks, and then shows it the new tables without their rows.
 func checkMigrated(version int) error {
-	files, err := migrations.ReadDir("migrations")
-	if err == nil && version < len(files) {
+	if version < schemaVersion {
 		return errNotMigrated
 	}
-	return err
+	return nil
 }
 
 func migrate(ctx context.Context, tx dbTx) error {
@@ -44,10 +44,10 @@ func migrate(ctx context.Context, tx dbTx) error {
 	if err := scan(ctx, tx, "SELECT COUNT(*) FROM applied_migrations", nil, &version); err != nil {
 		return err
 	}
-	if version > len(files) {
-		return fmt.Errorf("the database has schema version %d, but this release knows only %d; upgrade the service or use an empty database", version, len(files))
+	if version > schemaVersion {
+		return fmt.Errorf("the database has schema version %d, but this release knows only %d; upgrade the service or use an empty database", version, schemaVersion)
 	}
-	for _, file := range files[version:] {
+	for _, file := range files[version:schemaVersion] {
 		script, err := migrations.ReadFile("migrations/" + file.Name())
 		if err != nil {
 			return err
@@ -61,33 +61,5 @@ func migrate(ctx context.Context, tx dbTx) error {
 			return err
 		}
 	}
-	if err := tx.exec(ctx, additions); err != nil {
-		return err
-	}
-	return addJackpotColumns(ctx, tx)
-}
-
-// addJackpotColumns is not a migration, so that v0.4.0 can still use the database. It rewrites no row.
-func addJackpotColumns(ctx context.Context, tx dbTx) error {
-	var added int
-	if err := scan(ctx, tx, "SELECT COUNT(*) FROM added_columns WHERE name = 'jackpots'", nil, &added); err != nil || added > 0 {
-		return err
-	}
-	// Waiting for the batches of other instances avoids a deadlock with them.
-	if err := scan(ctx, tx, "SELECT shard FROM cursors ORDER BY shard FOR UPDATE", nil, new(int64)); err != nil {
-		return err
-	}
-	statements := []string{"INSERT INTO added_columns VALUES ('jackpots')"}
-	addTo := func(tables, definition string, columns ...string) {
-		for table := range strings.FieldsSeq(tables) {
-			for _, column := range columns {
-				statements = append(statements, "ALTER TABLE "+table+" ADD COLUMN "+column+" "+definition)
-			}
-		}
-	}
-	const rounds = "rounds open_rounds void_rounds"
-	addTo(rounds, "TEXT NOT NULL DEFAULT ''", "jackpot_pool", "jackpot_contributions")
-	addTo(rounds, "BIGINT NOT NULL DEFAULT 0", "jackpot_win_minor")
-	addTo("daily_brand_totals monthly_totals daily_totals hourly_totals", "NUMERIC NOT NULL DEFAULT 0", "jackpot_wins_minor")
-	return tx.exec(ctx, strings.Join(statements, "; "))
+	return nil
 }

@@ -88,3 +88,22 @@ func testStoredZones(t *testing.T, database newDatabase) {
 	equal(t, "turnover after a restore", f.turnoverByDay("acme"), map[string]int64{"2026-03-09": 1, "2026-03-12": 1000})
 	equal(t, "zones", f.rowsOf("SELECT time_zone FROM time_zones ORDER BY since_ms"), []string{"UTC", "Asia/Tokyo", "UTC"})
 }
+
+// forgetAdditions leaves a database as v0.8.0 has it.
+const forgetAdditions = "DELETE FROM added_columns WHERE name = '" + additionsName + "'"
+
+func testAdditionsMigration(t *testing.T, database newDatabase) {
+	f := openFixture(t, database(t), 1)
+	f.deliver(withJackpots(closingHistory(1))...)
+	contents := f.everything()
+	migrate := func() (ignoresJackpots bool) {
+		f.execute(forgetAdditions)
+		f.ok(f.Prepare(t.Context(), []uint32{1}))
+		equal(t, "cursors that v0.8.0 would take for those of v0.4.0", f.count("cursors JOIN jackpot_cursors AS j USING (shard) WHERE j.cursor <> cursors.cursor"), 0)
+		return must(f.NeedsBalances(t.Context(), 1))
+	}
+	equal(t, "need for balances after v0.8.0", migrate(), false)
+	equal(t, "contents after v0.8.0", f.everything(), contents)
+	f.execute("UPDATE jackpot_cursors SET cursor = ''")
+	equal(t, "need for balances after a rollback to v0.4.0", migrate(), true)
+}

@@ -9,11 +9,9 @@ import (
 // A database lacks the contributions and prizes of pruned records, and of those that v0.4.0 has
 // copied. In both cases it asks for the shard's counters, and stores the difference.
 
-// moveJackpotCursor notes if v0.4.0 has moved the shard's cursor to from, which has that watermark.
-func moveJackpotCursor(ctx context.Context, tx dbTx, shard uint32, from, to string, watermarkMS int64) error {
-	return tx.exec(ctx, `INSERT INTO jackpot_cursors AS t VALUES ($1, $2, $3, 0) ON CONFLICT (shard) DO UPDATE SET cursor = excluded.cursor,
-		ignored_until_ms = CASE WHEN t.cursor = $4 OR t.ignored_until_ms > excluded.ignored_until_ms THEN t.ignored_until_ms ELSE excluded.ignored_until_ms END,
-		compared = CASE WHEN t.cursor = $4 THEN t.compared ELSE 0 END`, shard, to, watermarkMS, from)
+// moveJackpotCursor keeps the copy of a shard's cursor current, because v0.8.0 reads it.
+func moveJackpotCursor(ctx context.Context, tx dbTx, shard uint32, to string) error {
+	return tx.exec(ctx, "INSERT INTO jackpot_cursors VALUES ($1, $2, 0, 0) ON CONFLICT (shard) DO UPDATE SET cursor = excluded.cursor", shard, to)
 }
 
 // needsCounters waits for a first jackpot, because only then is every voter known to have counters.

@@ -81,7 +81,7 @@ func storeRestores(ctx context.Context, tx dbTx, res *edgereelv1.FollowResponse)
 		if e.GetKind() != "new_epoch" {
 			continue
 		}
-		fromMS, _ := strconv.ParseInt(e.GetDetails()["lost_from_ms"], 10, 64) // both are 0 if the voter runs v0.4.0
+		fromMS, _ := strconv.ParseInt(e.GetDetails()["lost_from_ms"], 10, 64) // both are 0 if the event lacks them
 		if untilMS, _ := strconv.ParseInt(e.GetDetails()["lost_until_ms"], 10, 64); fromMS != 0 && untilMS != 0 {
 			rows = append(rows, []any{int64(e.GetShard()), int64(e.GetEpoch()), e.GetDetails()["cluster"], int64(e.GetSeq()), fromMS, untilMS})
 		}

@@ -80,6 +80,10 @@ func (s *Store) Prepare(ctx context.Context, shards []uint32) error {
 		if err := migrate(ctx, tx); err != nil {
 			return err
 		}
+		added, err := migrateAdditions(ctx, tx)
+		if err != nil {
+			return err
+		}
 		if err := s.claim(ctx, tx); err != nil {
 			return err
 		}
@@ -98,7 +102,7 @@ func (s *Store) Prepare(ctx context.Context, shards []uint32) error {
 		if err := tx.exec(ctx, "UPDATE store_state SET final_ms = $1 WHERE final_ms < $1", finalMS); err != nil {
 			return err
 		}
-		if err := revise(ctx, tx); err != nil {
+		if err := revise(ctx, tx); err != nil || !added {
 			return err
 		}
 		return completeCorrections(ctx, tx)
@@ -196,7 +200,7 @@ func moveCursor(ctx context.Context, tx dbTx, from, to *edgereelv1.Cursor, water
 	if stored != api.FormatCursor(from) {
 		return 0, analytics.ErrCursorMoved
 	}
-	if err := moveJackpotCursor(ctx, tx, from.GetShard(), stored, api.FormatCursor(to), previousMS); err != nil {
+	if err := moveJackpotCursor(ctx, tx, from.GetShard(), api.FormatCursor(to)); err != nil {
 		return 0, err
 	}
 	return previousMS, tx.exec(ctx, "UPDATE cursors SET cursor = $2, watermark_ms = $3 WHERE shard = $1", from.GetShard(), api.FormatCursor(to), watermarkMS)

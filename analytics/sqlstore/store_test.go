@@ -71,7 +71,7 @@ func testStore(t *testing.T, database newDatabase) {
 		"pruned ledger": testPrunedLedger, "round opened in a gap": testRoundOpenedInGap, "pruned zone": testPrunedZone,
 		"restatement after an added shard": testRestatementAfterAddedShard, "opening balances": testOpeningBalances, "write-off before the balances": testWriteOffBeforeBalances,
 		"restatement from the ledger": testRestatementFromTheLedger, "days of a lost interval": testLostIntervalDays,
-		"corrections": testCorrections, "corrections of earlier releases": testCorrectionsOfEarlierReleases,
+		"additions": testAdditionsMigration, "corrections": testCorrections, "corrections of earlier releases": testCorrectionsOfEarlierReleases,
 		"jackpots": testJackpots, "jackpot changes": testJackpotChanges, "pruned jackpots": testPrunedJackpots, "jackpots after a migration": testJackpotsAfterMigration,
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -19,8 +19,8 @@ const (
 	maxInheritDelayMS = 48 * hourMS
 )
 
-// errNeedsZones means that the feed does not name a zone, because the voter runs v0.3.0 or the
-// record is in a gap. The batch must be repeated with the cluster's current zones.
+// errNeedsZones means that the feed does not name a zone, because the record that set it is
+// in a gap. The batch must be repeated with the cluster's current zones.
 var errNeedsZones = errors.New("the feed lacks an operator's time zone")
 
 // Zone is an operator's current time zone.

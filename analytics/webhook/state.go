@@ -147,26 +147,13 @@ func (f files) starts(ctx context.Context) ([]*edgereelv1.Cursor, error) {
 	return analytics.ParseStarts(string(text))
 }
 
-// Starts implements analytics.Starting. A webhook of v0.3.0 has only cursors, and its shards
-// without one start at their beginning.
+// Starts implements analytics.Starting.
 func (s *Sink) Starts(ctx context.Context) ([]*edgereelv1.Cursor, error) {
-	if starts, err := s.files.starts(ctx); !errors.Is(err, analytics.ErrEmpty) {
-		return starts, err
+	starts, err := s.files.starts(ctx)
+	if errors.Is(err, analytics.ErrEmpty) {
+		return nil, s.migrateCursors(ctx)
 	}
-	shards, err := s.files.shards(ctx)
-	if err != nil {
-		return nil, err
-	}
-	for _, shard := range shards {
-		var stored state
-		if err := s.files.load(ctx, stateName(shard), &stored); err != nil {
-			return nil, err
-		}
-		if seqOf(stored.Cursor) > 0 {
-			return nil, s.Start(ctx, nil)
-		}
-	}
-	return nil, analytics.ErrEmpty
+	return starts, err
 }
 
 // Start implements analytics.Starting. If two instances start at the same moment, either one's

@@ -1,5 +1,5 @@
--- This file runs at every start, after the migrations. It does not raise the schema's version, so
--- v0.4.0 can still use the database. The service must therefore notice when these tables are out of date.
+-- Releases from v0.5.0 to v0.8.0 created some or all of these tables without recording a migration.
+-- migrate_additions.go has the rest of this migration.
 
 -- A row counts only while the shard's cursor includes its epoch and cluster.
 CREATE TABLE IF NOT EXISTS lost_intervals (
@@ -72,8 +72,8 @@ CREATE TABLE IF NOT EXISTS opening_jackpots (
     PRIMARY KEY (shard, operator, pool, currency, tier)
 );
 
--- v0.4.0 ignores jackpots, and does not move this cursor. It has copied events up to ignored_until_ms.
--- compared is 1 if opening_jackpots makes up for them.
+-- A release that ignored jackpots has copied events up to ignored_until_ms. compared is 1 if
+-- opening_jackpots makes up for them. cursor repeats that of the shard, because v0.8.0 reads it.
 CREATE TABLE IF NOT EXISTS jackpot_cursors (
     shard BIGINT PRIMARY KEY,
     cursor TEXT NOT NULL,
@@ -82,7 +82,7 @@ CREATE TABLE IF NOT EXISTS jackpot_cursors (
 );
 
 -- The ids by which casinos know seamless rounds. seq, time_ms and day are those of the round's opening. A
--- service up to v0.7.0 does not rewind this table, so a row counts only if its round has that opening.
+-- service up to v0.7.0 did not rewind this table, so a row counts only if its round has that opening.
 CREATE TABLE IF NOT EXISTS casino_rounds (
     casino_round TEXT PRIMARY KEY,
     shard BIGINT NOT NULL,
@@ -93,4 +93,8 @@ CREATE TABLE IF NOT EXISTS casino_rounds (
 );
 CREATE INDEX IF NOT EXISTS casino_rounds_by_position ON casino_rounds (shard, seq);
 
-CREATE TABLE IF NOT EXISTS added_columns (name TEXT PRIMARY KEY);
+-- Releases up to v0.4.0 moved a shard's cursor without this one. SQLite's parser needs the first WHERE.
+INSERT INTO jackpot_cursors AS t SELECT shard, cursor, watermark_ms, 0 FROM cursors WHERE TRUE
+ON CONFLICT (shard) DO UPDATE SET cursor = excluded.cursor, compared = 0,
+    ignored_until_ms = CASE WHEN t.ignored_until_ms > excluded.ignored_until_ms THEN t.ignored_until_ms ELSE excluded.ignored_until_ms END
+WHERE t.cursor <> excluded.cursor;
