@@ -31,18 +31,6 @@ tests:
         exp_samples:
           - {labels: 'ALERTS{alertname="EdgereelNoLeader", alertstate="firing", cluster="prod", shard="2", severity="page"}', value: 1}
 
-  - name: a region's voter runs v0.4.0 and follows an idle shard
-    interval: 30s
-    input_series:
-      - {series: 'up{job="edgereel", instance="eu-1", cluster="prod", region="eu", node="eu-1"}', values: '1x40'}
-      - {series: 'edgereel_build_info{job="edgereel", instance="eu-1", cluster="prod", region="eu", node="eu-1"}', values: '1x40'}
-      - {series: 'edgereel_members{job="edgereel", instance="eu-1", cluster="prod", region="eu", node="eu-1", state="alive"}', values: '3x40'}
-      - {series: 'edgereel_shard_sequence{job="edgereel", instance="eu-1", cluster="prod", region="eu", node="eu-1", shard="1"}', values: '7x40'}
-      - {series: 'edgereel_shard_voters{job="edgereel", instance="eu-1", cluster="prod", region="eu", node="eu-1", shard="1"}', values: '3x40'}
-      - {series: 'edgereel_shard_leads{job="edgereel", instance="eu-1", cluster="prod", region="eu", node="eu-1", shard="1"}', values: '0x40'}
-    promql_expr_test:
-      - {eval_time: 15m, expr: 'count_over_time(ALERTS[1h])'}
-
   - name: one of three voters stops in another region
     interval: 30s
     input_series:

@@ -140,16 +140,19 @@ tests:
     interval: 30s
     input_series:
       - {series: 'edgereel_shard_voters{cluster="three", node="a", shard="1"}', values: '3x60'}
+      - {series: 'edgereel_shard_failure_tolerance{cluster="three", node="a", shard="1"}', values: '1x10 0x50'}
       - {series: 'edgereel_shard_sequence{cluster="three", node="a", shard="1"}', values: '7x60'}
       - {series: 'edgereel_shard_sequence{cluster="three", node="b", shard="1"}', values: '7x60'}
       - {series: 'edgereel_shard_sequence{cluster="three", node="c", shard="1"}', values: '7x10 stale'}
       - {series: 'edgereel_shard_voters{cluster="five", node="a", shard="1"}', values: '5x60'}
+      - {series: 'edgereel_shard_failure_tolerance{cluster="five", node="a", shard="1"}', values: '2x10 1x50'}
       - {series: 'edgereel_shard_sequence{cluster="five", node="a", shard="1"}', values: '7x60'}
       - {series: 'edgereel_shard_sequence{cluster="five", node="b", shard="1"}', values: '7x60'}
       - {series: 'edgereel_shard_sequence{cluster="five", node="c", shard="1"}', values: '7x60'}
       - {series: 'edgereel_shard_sequence{cluster="five", node="d", shard="1"}', values: '7x60'}
       - {series: 'edgereel_shard_sequence{cluster="five", node="e", shard="1"}', values: '7x10 stale'}
       - {series: 'edgereel_shard_voters{cluster="differs", node="a", shard="1"}', values: '3x60'}
+      - {series: 'edgereel_shard_failure_tolerance{cluster="differs", node="a", shard="1"}', values: '1x10 0x50'}
       - {series: 'edgereel_shard_sequence{cluster="differs", node="a", shard="1"}', values: '7x60'}
       - {series: 'edgereel_shard_sequence{cluster="differs", node="b", shard="1"}', values: '7x60'}
       - {series: 'edgereel_shard_sequence{cluster="differs", node="c", shard="1"}', values: '7x60'}
@@ -183,24 +186,6 @@ tests:
         expr: 'ALERTS{alertname="EdgereelQuorumAtRisk"}'
         exp_samples:
           - {labels: 'ALERTS{alertname="EdgereelQuorumAtRisk", alertstate="firing", cluster="prod", shard="1", severity="page"}', value: 1}
-          - {labels: 'ALERTS{alertname="EdgereelQuorumAtRisk", alertstate="firing", cluster="prod", shard="2", severity="page"}', value: 1}
-
-  - name: an upgrade from v0.4.0 has reached the voters of shard 1, and later shard 2 loses one
-    interval: 30s
-    input_series:
-      - {series: 'edgereel_build_info{cluster="prod", node="a", build="0.5.0"}', values: '1x60'}
-      - {series: 'edgereel_build_info{cluster="prod", node="d", build="0.4.0"}', values: '1x60'}
-      - {series: 'edgereel_shard_voters{cluster="prod", node="a", shard="1"}', values: '3x60'}
-      - {series: 'edgereel_shard_failure_tolerance{cluster="prod", node="a", shard="1"}', values: '1x60'}
-      - {series: 'edgereel_shard_voters{cluster="prod", node="d", shard="2"}', values: '3x60'}
-      - {series: 'edgereel_shard_sequence{cluster="prod", node="d", shard="2"}', values: '7x60'}
-      - {series: 'edgereel_shard_sequence{cluster="prod", node="e", shard="2"}', values: '7x60'}
-      - {series: 'edgereel_shard_sequence{cluster="prod", node="f", shard="2"}', values: '7x30 stale'}
-    promql_expr_test:
-      - {eval_time: 14m, expr: 'ALERTS{alertname="EdgereelQuorumAtRisk"}'}
-      - eval_time: 29m
-        expr: 'ALERTS{alertname="EdgereelQuorumAtRisk"}'
-        exp_samples:
           - {labels: 'ALERTS{alertname="EdgereelQuorumAtRisk", alertstate="firing", cluster="prod", shard="2", severity="page"}', value: 1}
 
   - name: one region gains the quorum, and a cluster has only one region

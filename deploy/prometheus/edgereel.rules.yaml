@@ -87,7 +87,6 @@ groups:
       - alert: EdgereelNoLeader
         # If replicas still apply operations, there is a leader that Prometheus cannot
         # scrape. The range keeps a shard whose voters are all down while other shards run.
-        # A region cannot tell with voters of v0.4.0, which do not report a remote leader.
         expr: |
           max by (cluster, shard) (
             last_over_time(edgereel_shard_sequence[1d]) unless on (cluster) edgereel:regional
@@ -116,18 +115,11 @@ groups:
           action: "Run `edgereel cluster status` there, and repair the links to the other areas. Until then, repeat any halt of a game through a node in that region."
 
       - alert: EdgereelQuorumAtRisk
-        # A shard without a verdict counts too, unless one of its voters may run v0.4.0 or older:
-        # no node gives a verdict, or the voters' builds differ. Its running replicas are counted then.
+        # A shard without a verdict counts too, unless its leader may be in a region that is not scraped.
         expr: |
           min by (cluster, shard) (edgereel_shard_failure_tolerance) < 1
-            or (
-              max by (cluster, shard) (edgereel_shard_voters) and on (cluster) edgereel_shard_failure_tolerance
-                unless on (cluster) count by (cluster) (
-                  count by (cluster, build) (edgereel_build_info and on (cluster, node) edgereel_shard_voters)
-                ) > 1
-                or count by (cluster, shard) (edgereel_shard_sequence unless edgereel_replica_differs == 1)
-                  <= max by (cluster, shard) (edgereel_shard_voters) / 2 + 1
-            ) unless on (cluster, shard) edgereel_shard_failure_tolerance
+            or max by (cluster, shard) (edgereel_shard_voters)
+              unless on (cluster, shard) edgereel_shard_failure_tolerance
               unless on (cluster) edgereel:regional
         for: 10m
         labels: {severity: page}

@@ -64,7 +64,6 @@ func (k kube) testAnalytics(t *testing.T) {
 		"analytics.secret=,analytics.url=https://r.example": "{port: 443, protocol: TCP}",
 		"analytics.config.database=":                        "needs PostgreSQL",
 		"analytics.config.parquet.url=lake":                 "keep no files",
-		"analytics=null":                                    "kind: StatefulSet", // as after --reuse-values
 	} {
 		if out, err := k.try(t, values, helm+"--set "+setting); !strings.Contains(fmt.Sprint(out, err), want) {
 			t.Errorf("%s: %v, want %q", setting, err, want)

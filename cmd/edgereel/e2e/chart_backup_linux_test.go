@@ -62,7 +62,6 @@ func (k kube) testBackup(t *testing.T) {
 		helmWithBackup + "--set-file plan=plan.yaml":            "no backup.target",
 		"sed s,s3:/,," + edited:                                 "share no directory",
 		`sed 's/endpoint: [^,]*,//'` + edited:                   "{port: 443, protocol: TCP}",
-		helmOfPlan + "--set backup=null":                        "kind: StatefulSet", // as after --reuse-values
 	} {
 		if out, err := k.try(t, "", script); !strings.Contains(fmt.Sprint(out, err), want) {
 			t.Errorf("%s: %v, want %q", script, err, want)

@@ -20,10 +20,6 @@ func TestChartMetrics(t *testing.T) {
 	if _, err := exec.LookPath("promtool"); err != nil {
 		lacking(t, "there is no promtool: run deploy/prometheus/install.sh")
 	}
-	// `helm upgrade --reuse-values` from v0.4.0 has no metrics section.
-	if k.run(t, helmOfPlan+"--set metrics=null") != k.run(t, helmOfPlan) {
-		t.Error("values without a metrics section give another release")
-	}
 	all := manifests(t, k.run(t, helmOfPlan+"--set metrics.scrapeConfig=true,metrics.podMonitor=true,metrics.podMonitorLabels.release=mine,analytics.secret=a,analytics.reportSecret=r"))
 	job := manifests(t, fmt.Sprint(having(all, "metadata.name", "edgereel-scrape")[0].part("data")["scrape.yaml"]))[0].list("scrape_configs")[0]
 

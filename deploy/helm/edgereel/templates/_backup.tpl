@@ -1,13 +1,12 @@
 {{/*
 Returns the backup's settings as JSON: the plan's target, its port, the name of the Secret
-and the drill's values. The result is empty if there is no backup. .Values.backup is missing
-after `helm upgrade --reuse-values` from an older chart.
+and the drill's values. The result is empty if there is no backup.
 */}}
 {{- define "edgereel.backup" -}}
-{{- $values := .Values.backup | default dict -}}
+{{- $values := .Values.backup -}}
 {{- $target := ((fromYaml .Values.plan).backup).target | default dict -}}
 {{- if not $target.url -}}
-  {{- if or $values.secret ($values.drill).identitySecret -}}
+  {{- if or $values.secret $values.drill.identitySecret -}}
     {{- fail "backup values are set, but the plan has no backup.target" -}}
   {{- end -}}
   {}
@@ -15,7 +14,7 @@ after `helm upgrade --reuse-values` from an older chart.
   {{- if not (hasPrefix "s3://" (lower $target.url)) -}}
     {{- fail "plan: backup.target.url must begin with s3://, because the pods share no directory" -}}
   {{- end -}}
-  {{- if or (include "edgereel.region" . | fromJson).voters ($values.drill).identitySecret -}}
+  {{- if or (include "edgereel.region" . | fromJson).voters $values.drill.identitySecret -}}
     {{- range compact (list $target.credentials_file $target.ca_file) -}}
       {{- if not (and $values.secret (eq (dir .) "/etc/edgereel-backup")) -}}
         {{- fail (printf "the pods cannot read %s; put the file into the Secret backup.secret, and name it /etc/edgereel-backup/%s in the plan" . (base .)) -}}

@@ -1,10 +1,9 @@
 {{/*
 Returns as JSON what voters need to relay reports: the URL, its port and the name of the
-Secret. The result is empty if reports are off. .Values.analytics is missing after
-`helm upgrade --reuse-values` from an older chart.
+Secret. The result is empty if reports are off.
 */}}
 {{- define "edgereel.reports" -}}
-{{- $values := .Values.analytics | default dict -}}
+{{- $values := .Values.analytics -}}
 {{- if not $values.reportSecret -}}
   {{- if $values.url -}}
     {{- fail "analytics.url needs analytics.reportSecret" -}}

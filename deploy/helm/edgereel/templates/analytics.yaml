@@ -1,4 +1,4 @@
-{{- if (.Values.analytics).secret }}
+{{- if .Values.analytics.secret }}
 {{- $values := .Values.analytics }}
 {{- $name := printf "%s-analytics" .Release.Name }}
 {{- /* The name label differs from the nodes', so that their Services and policy do not select these pods. */}}

@@ -1,5 +1,5 @@
 {{- $browser := (fromYaml .Values.plan).browser | default dict }}
-{{- $values := .Values.browser | default dict }}
+{{- $values := .Values.browser }}
 {{- $region := include "edgereel.region" . | fromJson }}
 {{- if $region.browsers }}
 {{- range concat $region.voters $region.edges }}

@@ -1,4 +1,4 @@
-{{- if (.Values.metrics).scrapeConfig }}
+{{- if .Values.metrics.scrapeConfig }}
 ---
 apiVersion: v1
 kind: ConfigMap
@@ -14,7 +14,7 @@ data:
           - {role: pod, namespaces: {names: [{{ quote .Release.Namespace }}]}}
         relabel_configs: {{- include "edgereel.relabelings" . | nindent 10 }}
 {{- end }}
-{{- if (.Values.metrics).podMonitor }}
+{{- if .Values.metrics.podMonitor }}
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor

@@ -22,7 +22,7 @@ spec:
       labels: {{- $labels | nindent 8 }}
         edgereel/node: {{ quote .node }}
     spec:
-      {{- include "edgereel.pod" (dict "root" $ "values" $.Values.voters "nodes" (list .) "backupSecret" ($.Values.backup).secret "reports" (include "edgereel.reports" $ | fromJson)) | nindent 6 }}
+      {{- include "edgereel.pod" (dict "root" $ "values" $.Values.voters "nodes" (list .) "backupSecret" $.Values.backup.secret "reports" (include "edgereel.reports" $ | fromJson)) | nindent 6 }}
       {{- with $.Values.voters.restoreImage }}
       {{- /* The node's image has no program that could receive files. */}}
       initContainers:
