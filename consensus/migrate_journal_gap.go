@@ -16,7 +16,7 @@ import (
 // the gap.
 const stopSpanMS = 5000
 
-// BehindGap returns the invalid records at the end of a journal. An earlier build
+// BehindGap returns the invalid records at the end of a journal. v0.1.0
 // could skip entries during shutdown and still journal later ones. The skipped entries
 // are in the log, so the caller can truncate the journal before these records and let
 // replay rewrite it, as after a power loss.

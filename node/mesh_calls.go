@@ -22,7 +22,6 @@ import (
 	"github.com/edgereel/edgereel/node/history"
 	"github.com/edgereel/edgereel/node/history/retention"
 	"github.com/edgereel/edgereel/node/jackpots"
-	"github.com/edgereel/edgereel/node/mesh/links"
 	"github.com/edgereel/edgereel/node/mesh/relay"
 	"github.com/edgereel/edgereel/node/peers"
 	"github.com/edgereel/edgereel/node/peers/reach"
@@ -59,7 +58,6 @@ var meshMethods = map[string]func(*Node, meshCall) ([]byte, error){
 	relay.MethodMessage:    func(n *Node, c meshCall) ([]byte, error) { return n.relay.ServeMessage(c.body) },
 	peers.MethodClock:      func(n *Node, _ meshCall) ([]byte, error) { return n.peers.ServeClock() },
 	healthpoll.Method:      func(n *Node, _ meshCall) ([]byte, error) { return n.health.Serve() },
-	links.Method:           func(n *Node, c meshCall) ([]byte, error) { return links.Serve(n.mesh, c.body), nil },
 	reach.Method:           func(n *Node, c meshCall) ([]byte, error) { return n.callBack(c.ctx, c.peer) },
 	trust.Method:           func(n *Node, c meshCall) ([]byte, error) { return n.trust.Serve(c.ctx, c.peer, c.body) },
 	members.MethodOperate:  func(n *Node, c meshCall) ([]byte, error) { return n.cluster.ServeOperate(c.ctx, c.body) },

@@ -29,22 +29,23 @@ const (
 
 // rejournal gives a closed node the journal of a build that took the entry of gapID for
 // another, or for none, and stopped one record later.
-func (c *cluster) rejournal(t *testing.T, i int, as func(entry []byte) []byte) {
+func (c *cluster) rejournal(t *testing.T, i int, as func(entry []byte) []byte, migrated bool) {
 	t.Helper()
 	store, err := storage.Open(storage.Config{Dir: c.configs[i].Data, Cluster: cluster1, Node: c.configs[i].Node})
 	must(t, err)
 	j, err := journal.Open(journal.Config{Dir: store.JournalDir(gapShard), Shard: gapShard, SegmentRecords: 32})
 	must(t, err)
 	defer func() { must(t, errors.Join(j.Close(), store.Close())) }()
+	if !migrated {
+		must(t, store.SetMark(fmt.Sprintf("gapless/%08x", gapShard), []byte("none")))
+	}
 	shard, logs, cut := wallet.New(), store.Group(gapShard), uint64(0)
 	for index := uint64(1); cut == 0 || shard.Head().Seq == cut; index++ {
 		var l raft.Log
 		must(t, logs.GetLog(index, &l))
 		if cut == 0 && bytes.Contains(l.Data, []byte(gapID)) {
 			cut = shard.Head().Seq
-			segments, tail, err := j.At(cut)
-			must(t, err)
-			must(t, j.ResetTo(segments, tail))
+			must(t, j.Truncate(cut))
 			l.Data = as(l.Data)
 		}
 		if l.Type != raft.LogCommand || l.Data == nil {
@@ -59,7 +60,8 @@ func (c *cluster) rejournal(t *testing.T, i int, as func(entry []byte) []byte) {
 }
 
 // An earlier build left an entry out while it stopped, and journaled the next. Such nodes
-// start and hold what was committed. One whose entry was applied in another way stops.
+// start and hold what was committed. One whose entry was applied in another way stops,
+// and so does one whose journal has already been migrated.
 func TestNode_JournalBehindGap(t *testing.T) {
 	tier.Long(t)
 	t.Parallel()
@@ -71,11 +73,12 @@ func TestNode_JournalBehindGap(t *testing.T) {
 		nodes []int
 		as    func([]byte) []byte
 		// missed are deposits while they are away.
-		missed int
-		stops  bool
+		missed          int
+		migrated, stops bool
 	}{
 		"one node that needs a snapshot": {nodes: []int{2}, as: leftOut, missed: 60},
 		"all nodes":                      {nodes: []int{0, 1, 2}, as: leftOut},
+		"after the migration":            {nodes: []int{2}, as: leftOut, migrated: true, stops: true},
 		"applied in another way": {nodes: []int{2}, stops: true, as: func(entry []byte) []byte {
 			return bytes.ReplaceAll(entry, []byte(gapID), []byte("another"))
 		}},
@@ -102,7 +105,7 @@ func TestNode_JournalBehindGap(t *testing.T) {
 				c.verify(t)
 				for _, i := range tc.nodes {
 					must(t, c.nodes[i].Close())
-					c.rejournal(t, i, tc.as)
+					c.rejournal(t, i, tc.as, tc.migrated)
 				}
 				for d := range tc.missed {
 					deposit(fmt.Sprint("missed-", d))

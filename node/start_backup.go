@@ -33,7 +33,7 @@ func (n *Node) startBackup() error {
 		Node: n.cfg.Node, Writer: writer, Recipients: n.cfg.Backup.Recipients, Retention: n.cfg.Backup.Retention(),
 		Groups:   func() []uint32 { return append([]uint32{backup.Registry}, n.shardIDs()...) },
 		Keys:     &shipper.NodeKeys{Store: n.keys, Config: n.configInForce, SegmentRecords: n.opts.SegmentRecords, Placement: n.newestPlacement, Voters: n.currentVoters},
-		VotersOf: n.placedVoters, RegionOf: n.roster.RegionOf, Activated: n.sharesUploads, Suspect: n.fence.Suspect,
+		VotersOf: n.placedVoters, RegionOf: n.roster.RegionOf, Suspect: n.fence.Suspect,
 		Interval: cmp.Or(n.opts.BackupInterval, n.cfg.Backup.Interval()), Metrics: n.tel.Metrics, Now: n.clock.Now, AwaitTime: n.clock.Await, Log: n.log,
 	}
 	if !slices.Contains(n.cfg.Registry.Voters, n.cfg.Node) { // it has joined
@@ -54,20 +54,6 @@ func (n *Node) startBackup() error {
 	n.runUntilClose("backup", n.backup.Shipper.Run)
 	n.log.Info("backup started", "target", writer.Store.String(), "signer", writer.Signer())
 	return nil
-}
-
-// sharedUploadsVersion is the ledger version that came with format 2 of the backup.
-const sharedUploadsVersion = 7
-
-// sharesUploads reports whether all local shards have activated sharedUploadsVersion.
-func (n *Node) sharesUploads() bool {
-	replicas := n.roster.Replicas.All()
-	for _, r := range replicas {
-		if r.Group.Status().Head.Version < sharedUploadsVersion {
-			return false
-		}
-	}
-	return len(replicas) > 0
 }
 
 func (n *Node) placedVoters(group uint32) []string {

@@ -67,7 +67,7 @@ func (n *Node) comparedReplica(group uint32) fence.Replica {
 	return nil
 }
 
-// serveLineage rejects an edge even while edges of an earlier release have the rights of voters.
+// serveLineage rejects an edge even before an upgraded cluster has restricted its edges.
 func (n *Node) serveLineage(c meshCall) ([]byte, error) {
 	if !n.policy.IsVoter(c.peer) {
 		return nil, access.Forbidden(c.peer, fence.Method)

@@ -38,7 +38,6 @@ type Group struct {
 	store   *Store
 	id      uint32
 	tickets atomic.Uint64 // number of durable changes to the log
-	taken   atomic.Uint64 // bytes appended since the last compaction
 
 	mu     sync.Mutex
 	view   logRange
@@ -189,7 +188,6 @@ func (g *Group) StoreLogs(logs []*raft.Log) error {
 	if err != nil {
 		return fmt.Errorf("store %d entries of group %d: %w", len(logs), g.id, err)
 	}
-	g.taken.Add(uint64(total))
 	g.tickets.Add(1)
 	return nil
 }

@@ -18,9 +18,6 @@ type GroupLog interface {
 	// returns ErrFailed if a write failed, or ErrClosed after Close or Abandon. The
 	// argument must be a result of Ticket.
 	Await(ticket uint64) error
-	// LogBytes returns the bytes appended since the log was last compacted or opened.
-	// It is used to trigger snapshots.
-	LogBytes() uint64
 }
 
 var _ GroupLog = (*Group)(nil)
@@ -31,6 +28,3 @@ func (g *Group) Ticket() uint64 { return g.tickets.Load() }
 // Await implements GroupLog. It never blocks, because writes to this log are already
 // durable when they return.
 func (g *Group) Await(uint64) error { return g.store.readable() }
-
-// LogBytes implements GroupLog.
-func (g *Group) LogBytes() uint64 { return g.taken.Load() }

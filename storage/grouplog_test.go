@@ -10,25 +10,16 @@ import (
 func TestGroup_Tickets(t *testing.T) {
 	s := openTest(t, t.TempDir())
 	g := s.Group(1)
-	if g.Ticket() != 0 || g.LogBytes() != 0 {
-		t.Fatalf("a new log has ticket %d and %d bytes", g.Ticket(), g.LogBytes())
+	if g.Ticket() != 0 {
+		t.Fatalf("a new log has ticket %d", g.Ticket())
 	}
 	storeLogs(t, g, 1, 10)
-	before, bytes := g.Ticket(), g.LogBytes()
-	if before == 0 || bytes == 0 {
-		t.Fatalf("ticket %d and %d bytes after an append", before, bytes)
-	}
-	if err := g.DeleteRange(8, 10); err != nil { // a suffix: the ticket goes on, the bytes stay
+	before := g.Ticket()
+	if err := g.DeleteRange(8, 10); err != nil {
 		t.Fatal(err)
 	}
-	if g.Ticket() <= before || g.LogBytes() != bytes {
-		t.Fatalf("ticket %d after %d, %d bytes after %d", g.Ticket(), before, g.LogBytes(), bytes)
-	}
-	if err := g.DeleteRange(1, 3); err != nil {
-		t.Fatal(err)
-	}
-	if g.LogBytes() != 0 {
-		t.Fatalf("%d bytes after the front was cut", g.LogBytes())
+	if before == 0 || g.Ticket() <= before {
+		t.Fatalf("ticket %d after an append, and %d after a truncation", before, g.Ticket())
 	}
 	if err := g.Await(g.Ticket()); err != nil {
 		t.Fatal(err)

@@ -438,9 +438,6 @@ func (s *Store) Boot() uint64 {
 	return s.identity.boot
 }
 
-// Cluster returns the cluster id of the directory.
-func (s *Store) Cluster() string { return s.cfg.Cluster }
-
 // Node returns the node name of the directory.
 func (s *Store) Node() string { return s.cfg.Node }
 
@@ -493,18 +490,6 @@ func (s *Store) Mark(key string) ([]byte, bool) {
 	defer s.mu.Unlock()
 	v, ok := s.marks[key]
 	return v, ok
-}
-
-// Marks returns the sorted keys of all stored metadata values.
-func (s *Store) Marks() []string {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	keys := make([]string, 0, len(s.marks))
-	for k := range s.marks {
-		keys = append(keys, k)
-	}
-	slices.Sort(keys)
-	return keys
 }
 
 // SetMark stores a metadata value under key and returns once it is durable.

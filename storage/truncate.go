@@ -27,9 +27,6 @@ func (g *Group) DeleteRange(lo, hi uint64) error {
 	if err != nil {
 		return fmt.Errorf("delete %d to %d of group %d: %w", lo, hi, g.id, err)
 	}
-	if lo <= r.first {
-		g.taken.Store(0)
-	}
 	g.tickets.Add(1)
 	return nil
 }

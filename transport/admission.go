@@ -25,8 +25,7 @@ var (
 	errStillConnected = errors.New("the node's previous process is still connected")
 )
 
-// AdmissionConfig configures [Mesh.AdmitOneProcess]. All fields except Confirm and OnWait are
-// required.
+// AdmissionConfig configures [Mesh.AdmitOneProcess]. All fields except OnWait are required.
 type AdmissionConfig struct {
 	// Process is a random ID of this process, of up to 63 lower-case letters and digits.
 	Process string
@@ -34,9 +33,6 @@ type AdmissionConfig struct {
 	Verified <-chan struct{}
 	// IsVoter selects the nodes that may have only one process. It must not block.
 	IsVoter func(node string) bool
-	// Confirm can refuse a node's new process if the previous one has merely fallen silent. Nodes
-	// leave it nil, because a crash looks the same, and the new process may be needed for a quorum.
-	Confirm func(ctx context.Context, node, process string) error
 	// OnCopy is called when a second process of a running node is refused.
 	OnCopy func(node, addr string)
 	// OnRefused is called with ErrRunsElsewhere or ErrSuperseded if this process must exit.
@@ -54,17 +50,6 @@ func (m *Mesh) AdmitOneProcess(cfg AdmissionConfig) {
 		cfg.OnWait = func(string, string, string, error) {}
 	}
 	m.cfg.Endpoint.admission.Store(&admission{cfg: cfg, mesh: m, voters: map[string]*voterProcesses{}})
-}
-
-// ObjectsTo reports whether this node is connected to another process of a voter, or knows that
-// the given process has been superseded.
-func (m *Mesh) ObjectsTo(node, process string) bool {
-	a := m.cfg.Endpoint.admission.Load()
-	if a == nil {
-		return false
-	}
-	v := a.voter(node)
-	return v.isSuperseded(process) || v.snapshot().connectedInsteadOf(process)
 }
 
 // admission judges the processes of voters. A nil *admission admits all. mu guards the map.
@@ -175,21 +160,19 @@ func (a *admission) judge(ctx context.Context, c *Conn, process string, previous
 		patience = min(patience, 100*time.Millisecond+3*previous.rtt)
 	}
 	addrs = slices.DeleteFunc(slices.Compact(append(addrs, previous.source)), func(addr netip.AddrPort) bool { return !addr.IsValid() || addr == from })
-	found, err := a.search(ctx, patience, node, process, addrs)
-	switch now := a.voter(node).snapshot(); {
-	case err != nil:
+	if err := a.search(ctx, patience, node, process, addrs); err != nil {
 		return err
-	case now.connectedInsteadOf(process):
-		return errStillConnected
-	case a.cfg.Confirm == nil || found || isAdvertised || !now.known || now.exited || now.id == process:
-		return nil
 	}
-	return a.cfg.Confirm(ctx, node, process)
+	if a.voter(node).snapshot().connectedInsteadOf(process) {
+		return errStillConnected
+	}
+	// A crash looks the same as a process that has fallen silent, and the new one may be needed for a quorum.
+	return nil
 }
 
-// search asks which process of a node responds at each address. It reports whether the given
-// process does, and returns an error as soon as another one does.
-func (a *admission) search(ctx context.Context, patience time.Duration, node, process string, addrs []netip.AddrPort) (found bool, _ error) {
+// search asks which process of a node responds at each address. It returns an error as soon as
+// one other than the given process does.
+func (a *admission) search(ctx context.Context, patience time.Duration, node, process string, addrs []netip.AddrPort) error {
 	var probes sync.WaitGroup
 	defer probes.Wait()
 	ctx, cancel := context.WithTimeout(ctx, patience)
@@ -200,16 +183,14 @@ func (a *admission) search(ctx context.Context, patience time.Duration, node, pr
 	}
 	for range addrs {
 		switch other := <-responses; {
-		case other == nil || a.voter(node).isSuperseded(other.id):
-		case other.id == process:
-			found = true
+		case other == nil || other.id == process || a.voter(node).isSuperseded(other.id):
 		case other.starting: // it may yet be rejected, so the caller must not exit
-			return false, errors.New("another process of the node is starting")
+			return errors.New("another process of the node is starting")
 		default:
-			return false, ErrRunsElsewhere
+			return ErrRunsElsewhere
 		}
 	}
-	return found, nil
+	return nil
 }
 
 // refusedBy handles the error with which a peer has closed a dial. A process that has been

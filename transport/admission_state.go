@@ -19,8 +19,7 @@ type voterProcesses struct {
 	superseded map[string]bool
 }
 
-// processState describes the admitted process of a voter. Processes of v0.5.0 and earlier all
-// have the empty ID.
+// processState describes the admitted process of a voter. One that does not name itself has the empty ID.
 type processState struct {
 	known      bool
 	id         string

@@ -18,8 +18,7 @@ type admissionWorld struct {
 	ca              *testCA
 	network         *simnet.Network
 	judge, original *testProcess
-	// These apply to the processes that start next.
-	confirm    func(context.Context, string, string) error
+	// unverified applies to the processes that start next.
 	unverified bool
 }
 
@@ -31,7 +30,7 @@ type testProcess struct {
 	waits sync.Map
 }
 
-// start runs a process. Without an ID, it does not name itself, like one of v0.5.0.
+// start runs a process. Without an ID, it does not name itself.
 func (w *admissionWorld) start(node, host, id string) *testProcess {
 	p := w.open(node, host, id)
 	run(w.t, p.endpoint)
@@ -54,9 +53,8 @@ func (w *admissionWorld) open(node, host, id string) *testProcess {
 	if id != "" {
 		p.mesh.AdmitOneProcess(AdmissionConfig{
 			Process: id, Verified: verified, IsVoter: func(string) bool { return true },
-			Confirm: w.confirm,
-			OnWait:  func(voter, peer, addr string, reason error) { p.waits.Store(voter+" "+peer+" "+addr, reason != nil) },
-			OnCopy:  func(_, addr string) { p.copies <- addr }, OnRefused: func(err error) { p.refused <- err },
+			OnWait: func(voter, peer, addr string, reason error) { p.waits.Store(voter+" "+peer+" "+addr, reason != nil) },
+			OnCopy: func(_, addr string) { p.copies <- addr }, OnRefused: func(err error) { p.refused <- err },
 		})
 	}
 	for _, alpn := range MeshALPNs() {
@@ -137,7 +135,7 @@ func TestAdmission_OneProcessOfAVoter(t *testing.T) {
 			}
 			w.admits(w.original, ALPNRaft)
 		},
-		"a copy of an earlier release is refused": func(w *admissionWorld) { w.refuses(w.start("x", "elsewhere", ""), nil) },
+		"a copy that does not name itself is refused": func(w *admissionWorld) { w.refuses(w.start("x", "elsewhere", ""), nil) },
 		"a copy calls a restarted peer first": func(w *admissionWorld) {
 			w.judge.endpoint.Close()
 			w.start("judge", "judge", "restarted")
@@ -164,20 +162,10 @@ func TestAdmission_OneProcessOfAVoter(t *testing.T) {
 			w.admits(waiting, ALPNRPC)
 			w.reportsWait(waiting, false)
 		},
-		"Confirm can refuse a move": func(w *admissionWorld) {
-			w.judge.endpoint.Close()
-			w.confirm = func(context.Context, string, string) error { return errors.New("the other voters are down") }
-			w.judge = w.start("judge", "judge", "restarted")
-			w.admits(w.original, ALPNRaft)
-			w.network.Down("x")
-			moved := w.start("x", "elsewhere", "second")
-			w.refuses(moved, nil)
-			w.reportsWait(moved, true)
-		},
 		"a short outage is no exit": func(w *admissionWorld) {
 			w.resetAfterOutage()
-			if !w.judge.mesh.ObjectsTo("x", "second") {
-				w.t.Error("the judge does not object to a copy of the connected original")
+			if !w.judge.endpoint.admission.Load().voter("x").snapshot().connectedInsteadOf("second") {
+				w.t.Error("the judge takes the connected original for gone")
 			}
 			w.displace(ALPNRPC)
 		},

@@ -10,8 +10,7 @@ import (
 )
 
 // The side that dials names its process in the TLS server name, as "ID.edgereel", and the side
-// that accepts appends its own to its greeting. Neither costs a round trip, and releases up to
-// v0.5.0 ignore both.
+// that accepts appends its own to its greeting. Neither costs a round trip.
 const (
 	meshServerName = "edgereel"
 	// probeServerName asks only for the greeting. The dialer is neither judged nor served.
@@ -38,7 +37,7 @@ func (p processInfo) appendTo(greeting []byte) []byte {
 func readProcessInfo(r io.Reader) (processInfo, error) {
 	var head [2]byte
 	_, err := io.ReadFull(r, head[:])
-	if err == io.EOF { // an earlier release
+	if err == io.EOF { // the greeting of a release that is too old ends here, and the node must be able to ask for its version
 		return processInfo{}, nil
 	}
 	id := make([]byte, head[1])
@@ -88,7 +87,7 @@ func (e *Endpoint) processAt(ctx context.Context, at netip.AddrPort, node string
 		return nil
 	}
 	defer func() { _ = qc.CloseWithError(codeDone, "") }()
-	_, process, err := awaitAccepted(ctx, qc)
+	process, err := awaitAccepted(ctx, qc)
 	if err != nil {
 		return nil
 	}

@@ -88,12 +88,8 @@ func (a *Authority) Cluster() string { return a.cluster }
 // CertPEM returns the CA certificate.
 func (a *Authority) CertPEM() []byte { return encodeCert(a.cert.Raw) }
 
-// Save writes ca.pem (0644) and ca-key.pem (0600) into dir, which it creates
-// (0700). It does not overwrite an existing CA.
-func (a *Authority) Save(dir string) error { return a.SaveLike(dir, "") }
-
-// SaveLike writes the same files as Save. Its second argument is the path of an
-// existing key file, whose encryption settings are applied to the CA's private key.
+// SaveLike writes ca.pem (0644) and ca-key.pem (0600) into dir, which it creates (0700). It does not
+// overwrite an existing CA. The key is encrypted like the key file named by like, which may be empty.
 func (a *Authority) SaveLike(dir, like string) error {
 	keyPEM, err := encodeKey(a.key)
 	if err != nil {
@@ -115,7 +111,7 @@ func (a *Authority) SaveLike(dir, like string) error {
 	return nil
 }
 
-// LoadAuthority loads a CA from the files that [Authority.Save] wrote into dir.
+// LoadAuthority loads a CA from the files that [Authority.SaveLike] wrote into dir.
 func LoadAuthority(dir string) (*Authority, error) {
 	certPEM, err := textfile.ReadUnchecked(filepath.Join(dir, CAFile))
 	if err != nil {

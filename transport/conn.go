@@ -32,8 +32,8 @@ const (
 // meshVersion is the byte a server sends once it has accepted a peer.
 const meshVersion = 1
 
-// A byte of these flags follows meshVersion. Releases up to v0.5.0 neither send nor read it.
-const featureRaft2 = 1 << 0 // the server reads version 2 of package raftnet's format
+// featureRaft2 follows meshVersion. v0.8.0 reads it before it sends compressed streams and pieces.
+const featureRaft2 = 1
 
 // MaxDatagramBytes is the largest datagram payload that fits every path that supports
 // QUIC. quic-go may silently drop a larger one (quic-go issue 4983).
@@ -52,7 +52,6 @@ type Conn struct {
 	closeOnce sync.Once
 	writes    sharedWrites // used by Raft's streams
 	distance  distance
-	features  byte // the server's flags, on the side that dialed
 
 	openedStreams, closedStreams atomic.Uint64
 
@@ -157,24 +156,24 @@ func (c *Conn) sayAccepted() error {
 	return nil
 }
 
-func awaitAccepted(ctx context.Context, qc *quic.Conn) (features byte, process processInfo, err error) {
+func awaitAccepted(ctx context.Context, qc *quic.Conn) (process processInfo, err error) {
 	stream, err := qc.AcceptUniStream(ctx)
 	if err != nil {
-		return 0, process, err
+		return process, err
 	}
 	if deadline, ok := ctx.Deadline(); ok {
 		_ = stream.SetReadDeadline(deadline)
 	}
 	var greeting [2]byte
 	if n, err := io.ReadFull(stream, greeting[:]); n == 0 {
-		return 0, process, fmt.Errorf("read mesh version: %w", err)
+		return process, fmt.Errorf("read mesh version: %w", err)
 	}
 	if greeting[0] != meshVersion {
-		return 0, process, fmt.Errorf("peer speaks mesh version %d, this process %d", greeting[0], meshVersion)
+		return process, fmt.Errorf("peer speaks mesh version %d, this process %d", greeting[0], meshVersion)
 	}
 	process, err = readProcessInfo(stream)
 	stream.CancelRead(codeDone)
-	return greeting[1], process, err
+	return process, err
 }
 
 // OpenStream opens a stream to the peer. It blocks while the peer's stream limit is
@@ -231,9 +230,6 @@ func (c *Conn) ReceiveDatagram(ctx context.Context) ([]byte, error) {
 
 // Peer returns the peer's verified identity, which is zero for a player.
 func (c *Conn) Peer() Identity { return c.peer }
-
-// ALPN returns the protocol of the connection.
-func (c *Conn) ALPN() string { return c.alpn }
 
 // RemoteAddr is where the peer's packets come from.
 func (c *Conn) RemoteAddr() net.Addr { return c.quic.RemoteAddr() }

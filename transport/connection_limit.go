@@ -24,7 +24,7 @@ const (
 	// firstLimitAlert and the following unassigned numbers stand for connlimit.Named.
 	firstLimitAlert = 240
 	// alpnLimitAlerts is offered by QUIC clients that know those numbers, and is never selected.
-	// Other clients get internal_error, after which those of v0.5.0 wait too.
+	// Other clients get internal_error.
 	alpnLimitAlerts = "edgereel-limits/1"
 )
 

@@ -56,7 +56,7 @@ func (e *Endpoint) dialAt(ctx context.Context, addr string, at []netip.AddrPort,
 			e.dialer.preferred.Store(addr, at[(winner+1)%len(at)])
 		}
 	}()
-	features, process, err := awaitAccepted(ctx, qc)
+	process, err := awaitAccepted(ctx, qc)
 	if err != nil {
 		if closed, ok := errors.AsType[*quic.ApplicationError](err); ok && closed.Remote && closed.ErrorCode == codeRevoked && e.cfg.OnRevoked != nil {
 			e.cfg.OnRevoked()
@@ -70,7 +70,6 @@ func (e *Endpoint) dialAt(ctx context.Context, addr string, at []netip.AddrPort,
 		_ = qc.CloseWithError(codeUntrusted, "identity refused")
 		return nil, fmt.Errorf("dial %s for %s: %w", addr, alpn, err)
 	}
-	conn.features = features
 	if err := admission.admit(ctx, conn, process.id); err != nil {
 		return nil, fmt.Errorf("dial %s for %s: %w", addr, alpn, err)
 	}

@@ -87,10 +87,10 @@ func TestLoadCredentials(t *testing.T) {
 
 func TestAuthority_SaveLoad(t *testing.T) {
 	ca, dir := newTestCA(t, "test"), filepath.Join(t.TempDir(), "ca")
-	if err := ca.ca.Save(dir); err != nil {
+	if err := ca.ca.SaveLike(dir, ""); err != nil {
 		t.Fatal(err)
 	}
-	if err := ca.ca.Save(dir); err == nil {
+	if err := ca.ca.SaveLike(dir, ""); err == nil {
 		t.Error("an authority was overwritten")
 	}
 	loaded, err := LoadAuthority(dir)

@@ -15,8 +15,7 @@ import (
 // TLS proves possession of a key only in the handshake. When a node gets a new private key,
 // it therefore sends a keyProof on a unidirectional stream of each open mesh connection.
 // The peer then judges the connection by the new certificate. A connection of somebody who
-// has only the old key ends when the old certificate does. So does a connection to v0.2.0,
-// which ignores the stream.
+// has only the old key ends when the old certificate does.
 
 const (
 	maxKeyProofBytes = 16 << 10

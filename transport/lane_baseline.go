@@ -57,7 +57,7 @@ func (b *baseline) set(shortest, rtt, jitter time.Duration) {
 
 // idleRTT measures the round trip of a connection that has just stopped sending, and its mean
 // deviation. It returns zeros if the connection ends. QUIC acknowledges the datagrams although the
-// peer never reads them, so this works with every release.
+// peer never reads them.
 func (c *Conn) idleRTT() (rtt, jitter time.Duration) {
 	open := c.quic.Context()
 	wait.For(open, c.RTT()-c.Stats().MinRTT) // the queue drains

@@ -40,7 +40,7 @@ const (
 type probeReplies struct{ small, full atomic.Int32 }
 
 // DropsFullPackets reports whether the path to a node carries small packets but not those of full
-// size. It returns false if the node does not respond to either, as those up to v0.7.0 never do. The
+// size. It returns false if the node does not respond to either. The
 // replies are not authenticated, so the result is only for diagnosis.
 func (m *Mesh) DropsFullPackets(ctx context.Context, node string) bool {
 	e := m.cfg.Endpoint

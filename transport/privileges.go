@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// Certificates state privileges as organizational units, which earlier releases ignore.
+// Certificates state privileges as organizational units.
 const (
 	unitVoter          = "voter"
 	unitRestrictsEdges = "restricts edges"
@@ -22,8 +22,7 @@ func RestrictsEdges(ca *x509.Certificate) bool {
 	return slices.Contains(ca.Subject.OrganizationalUnit, unitRestrictsEdges)
 }
 
-// CodeForbidden is the error code of a call that a policy denies. It must differ from
-// [CodeNoHandler], which makes callers skip checks that an earlier release lacks.
+// CodeForbidden is the error code of a call that a policy denies.
 const CodeForbidden = "forbidden"
 
 // PeerPolicy decides what verified mesh peers may do. Its methods must not block.

@@ -215,34 +215,18 @@ func TestRaftTransfer_FullDisk(t *testing.T) {
 	})
 }
 
-// versionOne makes the follower look like v0.5.0 on every lane.
-func (l *raftLink) versionOne() {
-	for lane := range 1 + groupLanes + poolLanes {
-		conn, err := l.a.Lane(l.t.Context(), "b", ALPNRaft, lane)
-		l.must(err)
-		conn.features = 0
-		conn.openedStreams.Add(1)
-	}
-}
-
 func TestRaftTransfer_SlowerThanEveryTimeout(t *testing.T) {
 	tier.CI(t)
-	for _, released := range []bool{false, true} {
-		onRaftLink(t, 1, thinLink, func(t *testing.T, l *raftLink) {
-			leader, data := l.group(1), make([]byte, 9e6)
-			if released {
-				l.versionOne() // zeros then take as long as random bytes
-			} else {
-				_, _ = rand.NewChaCha8([32]byte{}).Read(data)
-			}
-			began := time.Now()
-			l.must(leader.AppendEntries("b", "b", &raft.AppendEntriesRequest{Term: 1, Entries: []*raft.Log{{Data: data}}}, &raft.AppendEntriesResponse{}))
-			if time.Since(began) < 30*time.Second {
-				t.Errorf("released peer %t: the request took only %s", released, time.Since(began))
-			}
-			l.must(sendSnapshot(leader, 0, 1e6))
-		})
-	}
+	onRaftLink(t, 1, thinLink, func(t *testing.T, l *raftLink) {
+		leader, data := l.group(1), make([]byte, 9e6)
+		_, _ = rand.NewChaCha8([32]byte{}).Read(data)
+		began := time.Now()
+		l.must(leader.AppendEntries("b", "b", &raft.AppendEntriesRequest{Term: 1, Entries: []*raft.Log{{Data: data}}}, &raft.AppendEntriesResponse{}))
+		if time.Since(began) < 30*time.Second {
+			t.Errorf("the request took only %s", time.Since(began))
+		}
+		l.must(sendSnapshot(leader, 0, 1e6))
+	})
 }
 
 func TestRaftTransfer_PipelineFollowsTheLink(t *testing.T) {

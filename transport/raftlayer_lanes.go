@@ -55,14 +55,6 @@ func (l *raftLayer) DialPool(ctx context.Context, node raft.ServerAddress, urgen
 	return conn, release, err
 }
 
-// WireVersion returns the newest version of package raftnet's format that a stream's peer reads.
-func (*raftLayer) WireVersion(conn net.Conn) byte {
-	if stream, ok := conn.(*Stream); ok && stream.conn.features&featureRaft2 != 0 {
-		return 2
-	}
-	return 1
-}
-
 func (m *Mesh) pool(node string) *lanePool {
 	m.mu.Lock()
 	defer m.mu.Unlock()

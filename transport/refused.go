@@ -101,8 +101,8 @@ func (c *HTTPClient) recordLink(addr string, err error) {
 	}
 }
 
-// linkClosed notes if a limit has closed a connection after its handshake. Nodes up to v0.5.0
-// always refuse that late, and newer ones if several handshakes compete for the last place.
+// linkClosed notes if a limit has closed a connection after its handshake. A node refuses that
+// late if several handshakes compete for the last place.
 func (c *HTTPClient) linkClosed(addr string, slot *h3Slot) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -309,10 +309,11 @@ func (s auditService) ExportRound(ctx context.Context, req *edgereelv1.ExportRou
 }
 
 func (w *world) service(name string) *audit.Service {
+	local := []audit.Replica{{Shard: 1, State: w.copies[name], Journal: w.copies[name]}}
 	s := &audit.Service{
 		Node: name, Modules: modules(w.games.loaded), Seeds: w.seeds, Operator: func(context.Context) string { return w.operator },
-		Replicas: []audit.Replica{{Shard: 1, State: w.copies[name], Journal: w.copies[name]}},
-		Tree:     func(uint32) *tree.Tree { return w.copies[name].tree }, Keys: voterKey(name), HidesDraws: func(wallet.Hash) bool { return false },
+		Shards: func() ([]audit.Replica, []uint32) { return local, nil },
+		Tree:   func(uint32) *tree.Tree { return w.copies[name].tree }, Keys: voterKey(name), HidesDraws: func(wallet.Hash) bool { return false },
 	}
 	if w.extend != nil {
 		w.extend(s)

@@ -38,7 +38,9 @@ func newPotsOf(t *testing.T, s sample) *pots {
 	p.second.book, p.games.loaded = p.book, modules{p.module.Digest(): p.module}
 	p.extend = func(service *audit.Service) {
 		c := p.second.copies[service.Node]
-		service.Replicas = append(service.Replicas, audit.Replica{Shard: 2, State: c, Journal: c})
+		local, _ := service.Shards()
+		local = append(local, audit.Replica{Shard: 2, State: c, Journal: c})
+		service.Shards = func() ([]audit.Replica, []uint32) { return local, nil }
 		service.Jackpots = func() ([]*edgereelv1.JackpotAccount, bool) {
 			return accountsOf(*p.book), p.book.Cluster != p.report().Cluster
 		}

@@ -395,7 +395,8 @@ func TestProof_IsCurrentDespiteASlowLeader(t *testing.T) {
 		caughtUp := time.Now().Add(nodePatience / 2)
 		c.extend = func(s *audit.Service) {
 			if time.Now().Before(caughtUp) {
-				s.Replicas[0].State = &copyOf{shard: lagging}
+				local, _ := s.Shards()
+				local[0].State = &copyOf{shard: lagging}
 			}
 		}
 		c.down["ap"] = true

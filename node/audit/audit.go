@@ -66,25 +66,23 @@ type Seeds interface {
 
 // Service implements AuditService for this node's replicas.
 type Service struct {
-	Node     string
-	Replicas []Replica
-	Modules  rounds.Modules
-	Seeds    Seeds
+	Node    string
+	Modules rounds.Modules
+	Seeds   Seeds
 	// Operator returns the only operator that a call may audit, or "" if it may audit all.
 	// It may be nil.
 	Operator func(context.Context) string
 	// HidesDraws reports whether a module's draws are secret while a round is open. It is
 	// required with Operator.
 	HidesDraws func(module wallet.Hash) bool
-	// Shards, if set, replaces Replicas on a node whose shards can change. It returns the
-	// present replicas, and the cluster's other shards.
+	// Shards returns the node's present replicas, and the cluster's other shards.
 	Shards func() (local []Replica, others []uint32)
 	// Now, if set, replaces shard time, which stalls while a shard is idle.
 	Now func() time.Time
 	// WithholdSeeds, if set, reports whether the seeds of earlier epochs must stay sealed whatever
 	// the ledger says, for example because a takeover was undone.
 	WithholdSeeds func() bool
-	// ShardOf returns the shard of a wallet. It may be nil if Replicas has the only shard.
+	// ShardOf returns the shard of a wallet. It may be nil if this node has the cluster's only shard.
 	ShardOf func(wallet.ID) uint32
 	// Tree returns the Merkle tree of a local replica, or nil. If Tree and Keys are not set, the
 	// service signs nothing.
@@ -97,15 +95,8 @@ type Service struct {
 
 var _ edgereelv1connect.AuditServiceHandler = (*Service)(nil)
 
-func (s *Service) shards() (local []Replica, others []uint32) {
-	if s.Shards == nil {
-		return s.Replicas, nil
-	}
-	return s.Shards()
-}
-
 func (s *Service) replica(shard uint32) (Replica, error) {
-	local, _ := s.shards()
+	local, _ := s.Shards()
 	i := slices.IndexFunc(local, func(r Replica) bool { return r.Shard == shard })
 	if i < 0 {
 		return Replica{}, &relay.NoReplicaError{Shard: shard}
@@ -115,7 +106,7 @@ func (s *Service) replica(shard uint32) (Replica, error) {
 
 // GetShards returns the head and the account totals of each local replica.
 func (s *Service) GetShards(ctx context.Context, _ *edgereelv1.GetShardsRequest) (*edgereelv1.GetShardsResponse, error) {
-	local, others := s.shards()
+	local, others := s.Shards()
 	res := &edgereelv1.GetShardsResponse{Node: s.Node, OtherShards: others}
 	if s.Jackpots != nil && !s.scopeOf(ctx, Replica{}).limited() {
 		res.Jackpots, res.JackpotsRestoring = s.Jackpots()

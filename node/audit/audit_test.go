@@ -47,8 +47,10 @@ type played struct {
 func newPlayed(t *testing.T) *played {
 	t.Helper()
 	p := &played{Shard: oneshard.New(t)}
+	local := []audit.Replica{{Shard: oneshard.Number, State: p.Shard, Journal: p.Shard}}
 	p.audit = &audit.Service{
-		Node: "n", Modules: oneshard.Hosted{Host: p.Host}, Seeds: p.Ring, Replicas: []audit.Replica{{Shard: oneshard.Number, State: p.Shard, Journal: p.Shard}},
+		Node: "n", Modules: oneshard.Hosted{Host: p.Host}, Seeds: p.Ring,
+		Shards: func() ([]audit.Replica, []uint32) { return local, nil },
 	}
 	id := p.Wallet(t, 1, oneshard.Operator, 1_000_000).String()
 	service := leader.New(leader.Config{
@@ -327,7 +329,8 @@ func (j headless) Scan(from, to uint64, fn func(journal.Record) error) error {
 
 func TestReplay_BehindAWrittenOffRange(t *testing.T) {
 	p := newPlayed(t)
-	p.audit.Replicas[0].Journal = headless{p.Shard, p.steps[0] - 2} // up to the first session's opening
+	local, _ := p.audit.Shards()
+	local[0].Journal = headless{p.Shard, p.steps[0] - 2} // up to the first session's opening
 	if res := p.replay(t, p.steps[10], 0); res.GetReplayed() != 2 || len(res.GetMismatches()) != 0 {
 		t.Errorf("the second session: %v", res)
 	}
@@ -355,7 +358,8 @@ func TestGetShards_WaitsUntilTheHeadIsJournaled(t *testing.T) {
 	p := newPlayed(t)
 	for asks, wantLacking := range map[int]uint64{10: 0, 1 << 30: 1} {
 		journal := &lateJournal{p.Shard, asks}
-		p.audit.Replicas[0].Journal = journal
+		local, _ := p.audit.Shards()
+		local[0].Journal = journal
 		res, err := p.audit.GetShards(t.Context(), &edgereelv1.GetShardsRequest{})
 		if last, _ := journal.Last(); err != nil || res.GetShards()[0].GetShardSeq()-last != wantLacking {
 			t.Errorf("the journal ends at %d after the response %v: %v", last, res, err)

@@ -67,8 +67,9 @@ func (s *Service) ExportRound(ctx context.Context, req *edgereelv1.ExportRoundRe
 }
 
 func (s *Service) shardOf(id wallet.ID) uint32 {
-	if s.ShardOf == nil && len(s.Replicas) > 0 {
-		return s.Replicas[0].Shard
+	if s.ShardOf == nil {
+		local, _ := s.Shards()
+		return local[0].Shard
 	}
 	return s.ShardOf(id)
 }

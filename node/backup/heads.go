@@ -117,11 +117,6 @@ func (s Series) nameSnapshot(h Head) {
 	}
 }
 
-// PutHead replaces a group's head in version 1.
-func (w *Writer) PutHead(ctx context.Context, group uint32, h Head) error {
-	return putSigned(ctx, w.Store, w.cfg.SigningKey, w.HeadName(group), h)
-}
-
 // PutHeads replaces this node's heads.
 func (w *Writer) PutHeads(ctx context.Context, heads Heads) error {
 	return w.putShared(ctx, w.HeadsName(w.cfg.Node), heads, nil)

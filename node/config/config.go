@@ -360,11 +360,6 @@ const (
 	minHeartbeatMS = 50
 )
 
-// DefaultMaxBlobBytes was the default of Limits.MaxBlobBytes up to v0.3.0.
-//
-// Deprecated: Use DefaultBlobLimitBytes.
-const DefaultMaxBlobBytes = 1 << 30
-
 // setDefaults fills in unset fields. The election, lease and commit timeouts are
 // derived from the heartbeat, so that one key tunes all four.
 func (c *Config) setDefaults() {
@@ -456,8 +451,5 @@ func (r Raft) Commit() time.Duration { return milliseconds(r.CommitMS) }
 
 // SnapshotCheck returns the interval between checks for a due snapshot.
 func (r Raft) SnapshotCheck() time.Duration { return milliseconds(r.SnapshotCheckMS) }
-
-// MinCycle is the shortest time between two rounds of one wallet.
-func (o Operator) MinCycle() time.Duration { return milliseconds(o.MinCycleMS) }
 
 func milliseconds(n int64) time.Duration { return time.Duration(n) * time.Millisecond }

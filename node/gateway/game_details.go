@@ -44,7 +44,7 @@ func (g *Gateway) gamesOfVoter(ctx context.Context) (listed *edgereelv1.ListGame
 	ctx, cancel := context.WithTimeout(ctx, gameDetailsTimeout)
 	defer cancel()
 	head := &edgereelv1.Forwarded{Procedure: edgereelv1connect.PlayerServiceListGamesProcedure, Credentials: admitted(ctx).caller.credentials}
-	_, err := g.cfg.Relay.Call(ctx, head, &edgereelv1.ListGamesRequest{}, func(response any) error {
+	err := g.cfg.Relay.Call(ctx, head, &edgereelv1.ListGamesRequest{}, func(response any) error {
 		listed = response.(*edgereelv1.ListGamesResponse)
 		return nil
 	})

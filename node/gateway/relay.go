@@ -29,9 +29,8 @@ var forwardedPaths = func() map[string]string {
 type Relay interface {
 	// IsEdge reports whether this node lacks a voter's rights.
 	IsEdge() bool
-	// Call has a voter serve a public call, and passes each response message to send. It
-	// returns false if the voter runs a release that expects edges to serve the call.
-	Call(ctx context.Context, head *edgereelv1.Forwarded, request proto.Message, send func(any) error) (bool, error)
+	// Call has a voter serve a public call, and passes each response message to send.
+	Call(ctx context.Context, head *edgereelv1.Forwarded, request proto.Message, send func(any) error) error
 }
 
 func (g *Gateway) isEdge() bool { return g.cfg.Relay != nil && g.cfg.Relay.IsEdge() }
@@ -51,13 +50,11 @@ func (g *Gateway) relayToVoter(next connect.ServerFunc) connect.ServerFunc {
 		if a.limited != nil {
 			head.UnlessDecided = string(leader.CodeRateLimited)
 		}
-		if served, err := g.cfg.Relay.Call(ctx, head, request, stream.Send); served {
-			if d := api.DetailOf(err); a.limited != nil && d.GetCode() == head.GetUnlessDecided() && d.GetEffect() == edgereelv1.Effect_EFFECT_NOT_APPLIED_RETRYABLE {
-				return g.limitError(a.limited)
-			}
-			return err
+		err := g.cfg.Relay.Call(ctx, head, request, stream.Send)
+		if d := api.DetailOf(err); a.limited != nil && d.GetCode() == head.GetUnlessDecided() && d.GetEffect() == edgereelv1.Effect_EFFECT_NOT_APPLIED_RETRYABLE {
+			return g.limitError(a.limited)
 		}
-		return next(ctx, spec, &decodedStream{request: request, send: stream.Send})
+		return err
 	}
 }
 

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/edgereel/edgereel/api"
-	"github.com/edgereel/edgereel/node/mesh/meshcall"
 	"github.com/edgereel/edgereel/storage/journal"
 )
 
@@ -44,7 +43,7 @@ func (s *Service) AllowRemoval(ctx context.Context, shard uint32, node string) e
 // A node that does not respond may have all of them.
 func (s *Service) checkKeyFilesStay(ctx context.Context, shard uint32, node string, staying []string) error {
 	leaving, err := s.ask(ctx, node, question{Shard: shard})
-	if errors.Is(err, errDown) || meshcall.OlderBuild(err) || err == nil && leaving.KeyFiles == 0 {
+	if errors.Is(err, errDown) || err == nil && leaving.KeyFiles == 0 {
 		return nil
 	}
 	silent := err != nil
@@ -74,9 +73,6 @@ func (s *Service) lackedByAll(ctx context.Context, shard uint32, voters []string
 	responded := false
 	s.askEach(ctx, voters, question{Shard: shard}, func(r response) bool {
 		switch {
-		case meshcall.OlderBuild(r.err): // such a voter fetches all segments before it applies entries
-			lacking, responded = nil, true
-			return false
 		case r.err == nil:
 			held, responded = held.With(r.held()...), true
 			lacking = lacking.With(r.Unavailable...).Without(held...)

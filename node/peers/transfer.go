@@ -61,11 +61,10 @@ func (p *Client) TransferIfMissing(ctx context.Context, r *replica.Replica, miss
 }
 
 // votersWith asks the other voters in parallel and returns those that have the module
-// or key. If no voter confirms, it returns the voters whose Edgereel version is too
-// old to answer, since they might have the item.
+// or key.
 func (p *Client) votersWith(ctx context.Context, voters []string, lack leader.Lack) []string {
-	var sure, perhaps []string
-	var mu sync.Mutex // guards sure and perhaps
+	var sure []string
+	var mu sync.Mutex // guards sure
 	var asking sync.WaitGroup
 	for _, v := range voters {
 		if v == p.Node {
@@ -75,17 +74,12 @@ func (p *Client) votersWith(ctx context.Context, voters []string, lack leader.La
 			has, err := p.Has(ctx, v, lack)
 			mu.Lock()
 			defer mu.Unlock()
-			if meshcall.OlderBuild(err) {
-				perhaps = append(perhaps, v)
-			} else if has && err == nil {
+			if has && err == nil {
 				sure = append(sure, v)
 			}
 		})
 	}
 	asking.Wait()
-	if len(sure) == 0 {
-		return perhaps
-	}
 	return sure
 }
 

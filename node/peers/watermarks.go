@@ -26,13 +26,7 @@ func (p *Client) Hello(ctx context.Context, node string, group uint32, hello con
 		Founded: hello.Founded, Marks: marksToWire(hello.Marks), Voters: hello.Voters, Config: hello.Config,
 	}
 	var reply edgereelv1.MarkReply
-	err := meshcall.Ask(ctx, p.RPC, node, MethodHello, req, &reply)
-	switch {
-	case meshcall.OlderBuild(err):
-		// An older Edgereel version keeps no watermarks. Treat its reply as empty
-		// instead of as an error, so that a rolling upgrade can proceed.
-		return consensus.Hello{Node: node}, nil
-	case err != nil:
+	if err := meshcall.Ask(ctx, p.RPC, node, MethodHello, req, &reply); err != nil {
 		return consensus.Hello{}, err
 	}
 	return consensus.Hello{

@@ -23,7 +23,7 @@ type verdictMetrics struct {
 // create initializes the metrics and returns them for registration.
 func (v *verdictMetrics) create() []prometheus.Collector {
 	*v = verdictMetrics{
-		tolerance:     gauge("shard_failure_tolerance", "Voters that may fail before the shard stops. Only its leader exports it, unless a voter runs v0.4.0 or older.", "shard"),
+		tolerance:     gauge("shard_failure_tolerance", "Voters that may fail before the shard stops. Only its leader exports it.", "shard"),
 		neededRegions: gauge("shard_needed_regions", "Regions whose loss would stop the shard. It is exported together with shard_failure_tolerance.", "shard"),
 		healthy:       gauge("shard_voter_healthy", "1 if the shard's leader finds the voter healthy. It is exported together with shard_failure_tolerance.", "shard", "voter"),
 		hasLeader:     gauge("shard_has_leader", "1 if this node's replica knows a leader of the shard.", "shard"),

@@ -48,7 +48,7 @@ func (s *Service) UpdateAccess(ctx context.Context, req *edgereelv1.UpdateAccess
 		return nil, api.Refuse("invalid", "%s", err)
 	}
 	change.byAdmin, change.signedWith, change.from = gateway.ClaimsOf(ctx).HasRole(token.RoleAdmin), gateway.SigningKeyOf(ctx), traffic.From(ctx)
-	if err := s.checkEnforced(ctx, change); err != nil {
+	if _, err := s.latest(ctx); err != nil { // the operator may have just added a currency
 		return nil, err
 	}
 	if err := s.checkCeilings(operator, req.GetUnsignedGrants()); err != nil {
@@ -80,23 +80,6 @@ func (s *Service) managedOperator(ctx context.Context, named string) (string, er
 	return operator, nil
 }
 
-// checkEnforced refuses a change that a v0.2.0 node would undermine. Such a voter drops
-// the policies when it edits the trust record, and such an edge ignores them.
-func (s *Service) checkEnforced(ctx context.Context, change policyChange) error {
-	if _, err := s.latest(ctx); err != nil {
-		return err
-	}
-	if !change.restricts() {
-		return nil
-	}
-	for _, st := range s.askLive(ctx) {
-		if olderBuild(st.err) || st.err == nil && st.Enforced == nil {
-			return api.RefuseWithHint("not_activated", "Upgrade or revoke that node.", "node %s runs a release that ignores access policies", st.node)
-		}
-	}
-	return nil
-}
-
 // checkCeilings refuses a mistyped currency.
 func (s *Service) checkCeilings(operator string, ceilings []*edgereelv1.GrantCeiling) error {
 	state, known := s.Registry.State(), wallet.CurrencyCodes()
@@ -117,7 +100,7 @@ func (s *Service) awaitEnforced(ctx context.Context, seq uint64) (pending []stri
 	for began := time.Now(); ; wait.For(ctx, lookEvery/10) {
 		pending = nil
 		for _, st := range s.askLive(ctx) {
-			if st.Enforced == nil || *st.Enforced < seq {
+			if st.err != nil || st.Enforced < seq {
 				pending = append(pending, st.node)
 			}
 		}

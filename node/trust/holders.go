@@ -38,11 +38,7 @@ func (s *Service) GetTrust(ctx context.Context, _ *edgereelv1.GetTrustRequest) (
 	r := s.Store.View().Record()
 	res := &edgereelv1.GetTrustResponse{TrustSeq: r.Seq}
 	for _, st := range s.askLive(ctx) {
-		behind := st.behind(r.RotatedSeq)
-		if behind == "" && st.isOutdatedEdge() {
-			behind = outdatedEdge
-		}
-		res.Nodes = append(res.Nodes, &edgereelv1.TrustedNode{Node: st.node, CertificateExpiresAtMs: st.ExpiresAtMS, Behind: behind})
+		res.Nodes = append(res.Nodes, &edgereelv1.TrustedNode{Node: st.node, CertificateExpiresAtMs: st.ExpiresAtMS, Behind: st.behind(r.RotatedSeq)})
 	}
 	for _, k := range r.Keys {
 		res.Keys = append(res.Keys, s.keyMessage(k))
@@ -124,11 +120,6 @@ func (s *Service) IssueToken(ctx context.Context, req *edgereelv1.IssueTokenRequ
 
 // issue signs a token if check passes, and records that in the trust record.
 func (s *Service) issue(ctx context.Context, req signed, claims token.Claims, life time.Duration, check func(*keystore.View) error) (*edgereelv1.IssueTokenResponse, error) {
-	if claims.Limited || keystore.HasNarrowRole(claims.Roles) {
-		if err := s.checkKnowsTenants(ctx, "such a token", "Finish the upgrade, or issue a personal token with the role operator or auditor."); err != nil {
-			return nil, err
-		}
-	}
 	requested := life
 	if caller := gateway.ClaimsOf(ctx); !caller.HasRole(token.RoleAdmin) {
 		// The time until the token is signed must not take it past the caller's expiry.

@@ -2,7 +2,6 @@ package trust
 
 import (
 	"bytes"
-	"log/slog"
 	"os"
 	"path/filepath"
 	"testing"
@@ -116,44 +115,6 @@ func TestRenewedKey_IsRepairedFromItsCopy(t *testing.T) {
 		if repaired, _ := secretfile.Read(path); !bytes.Equal(repaired, key) || !bytes.Equal(c.publicKeyOfB(), want) {
 			t.Errorf("%s was not repaired", path)
 		}
-	}
-}
-
-// An upgraded cluster can be rolled back, and may have v0.2.0 edges, until it restricts
-// its edges.
-func TestUpgradedCluster_RestrictsEdgesAfterAFixedPeriod(t *testing.T) {
-	c := newTrio(t)
-	earlier := provision.AuthorityOf("test", time.Now())
-	earlier.TrustsEdges = true
-	ca, err := transport.NewAuthority(earlier)
-	c.must(err)
-	for _, s := range c.nodes {
-		c.must(provision.Renew(ca, *s.Store.Config(), time.Now(), 90*day))
-	}
-	c.start(c.Voters()...)
-	first := c.publicKeyOfB()
-	c.rotate(keystore.KindAuthority)
-	if !bytes.Equal(first, c.publicKeyOfB()) {
-		t.Error("the node has a key that v0.2.0 would not find")
-	}
-
-	a := c.nodes["a"]
-	a.Logger = slog.New(slog.DiscardHandler)
-	for _, c.passed = range []time.Duration{0, edgeGrace - time.Minute, edgeGrace + time.Minute} {
-		c.must(a.restriction()(t.Context()))
-		c.work()
-		if got := c.nodes["b"].Trusts("edge"); got != (c.passed < edgeGrace) {
-			t.Errorf("after %s, an edge is trusted: %t", c.passed, got)
-		}
-	}
-	c.passed = 0
-	c.start(c.Voters()...)
-	if b := c.nodes["b"]; b.Trusts("edge") || !b.Trusts("c") {
-		t.Error("a restart with an earlier clock changes who is trusted")
-	}
-	c.rotate(keystore.KindAuthority)
-	if bytes.Equal(first, c.publicKeyOfB()) {
-		t.Error("the node keeps its first key")
 	}
 }
 

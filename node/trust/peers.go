@@ -16,7 +16,6 @@ import (
 	"github.com/edgereel/edgereel/node/trust/access"
 	"github.com/edgereel/edgereel/node/trust/keystore"
 	"github.com/edgereel/edgereel/node/trust/provision"
-	"github.com/edgereel/edgereel/transport"
 )
 
 // Method is the name of the mesh RPC for trust. Its messages are JSON.
@@ -33,7 +32,7 @@ type question struct {
 	Proof []byte `json:"proof,omitempty"`
 	// Renew is the caller's certificate in DER, and requests its renewal.
 	Renew []byte `json:"renew,omitempty"`
-	// NewKey asks that the renewed certificate be for a new key. v0.2.0 ignores it.
+	// NewKey asks that the renewed certificate be for a new key.
 	NewKey *keystore.KeyChange `json:"new_key,omitempty"`
 	// CheckpointKey is a verifier key of the caller, to be added to the trust record.
 	CheckpointKey string `json:"checkpoint_key,omitempty"`
@@ -47,16 +46,15 @@ type answer struct {
 	Votes bool     `json:"votes"`
 	Lacks []string `json:"lacks,omitempty"`
 	// Enforced is the sequence number of the record whose access policies the node
-	// enforces. v0.2.0 omits it.
-	Enforced *uint64 `json:"enforced,omitempty"`
+	// enforces.
+	Enforced uint64 `json:"enforced"`
 	// Outdated is true if the node's certificate is not from the active CA.
 	Outdated    bool  `json:"outdated,omitempty"`
 	ExpiresAtMS int64 `json:"expires_at_ms"`
 	NowMS       int64 `json:"now_ms"`
-	// ForwardsTokens is false in a response from v0.2.0.
+	// ForwardsTokens and KnowsTenants are always true, because v0.8.0 reads them.
 	ForwardsTokens bool `json:"forwards_tokens,omitempty"`
-	// KnowsTenants is false in a response from v0.3.0.
-	KnowsTenants bool `json:"knows_tenants,omitempty"`
+	KnowsTenants   bool `json:"knows_tenants,omitempty"`
 
 	Record  json.RawMessage   `json:"record,omitempty"`
 	Secrets map[string][]byte `json:"secrets,omitempty"`
@@ -77,17 +75,16 @@ func (s *Service) Serve(ctx context.Context, peer string, body []byte) ([]byte, 
 }
 
 func (s *Service) answer(ctx context.Context, peer string, q question) (a answer, err error) {
-	a.KnowsTenants = true
+	a.ForwardsTokens, a.KnowsTenants = true, true
 	a.Saved = s.Store.SavedSeq() // read before the view, so that the view is at least as new
 	v := s.Store.View()
 	if v.Unfit != nil {
 		return a, v.Unfit
 	}
-	a.Enforced = new(v.Record().Seq)
-	a.NowMS, a.ForwardsTokens = s.Store.Now().UnixMilli(), true
+	a.Enforced, a.NowMS = v.Record().Seq, s.Store.Now().UnixMilli()
 	a.Votes, a.Lacks, a.Outdated, a.ExpiresAtMS = v.Ring != nil, v.MissingSecrets(), v.Outdated(v.Credentials.Leaf()), v.Credentials.NotAfter().UnixMilli()
 	switch {
-	case q.After != nil && *q.After < v.Record().Seq && v.Record().Origin != keystore.FromUncheckedFile:
+	case q.After != nil && *q.After < v.Record().Seq && !v.Record().Unchecked():
 		a.Record, err = json.Marshal(v.Record())
 	case q.Proof != nil && !s.Trusts(peer):
 		return a, access.Forbidden(peer, "the cluster's secrets")
@@ -172,8 +169,6 @@ func (s *Service) absentFrom(asked []nodeAnswer, r *keystore.Record) []string {
 // record. It returns "" if the node has caught up.
 func (st nodeAnswer) behind(seq uint64) string {
 	switch {
-	case olderBuild(st.err):
-		return "runs an earlier release: upgrade it"
 	case st.err != nil:
 		return "does not answer: start it, or revoke it"
 	case st.Saved < seq:
@@ -205,11 +200,6 @@ func (s *Service) checkClock(all []nodeAnswer) error {
 	return nil
 }
 
-func olderBuild(err error) bool {
-	var call *transport.CallError
-	return errors.As(err, &call) && call.Code == transport.CodeNoHandler
-}
-
 // Prepare fetches the trust record from the voters if the cached copy is corrupt or
 // has no checksum. A node calls it before accepting requests. An edge node always
 // fetches the record, because keys may have been rotated while it was down.
@@ -217,9 +207,7 @@ func (s *Service) Prepare(ctx context.Context) error {
 	if err := s.Store.RepairNodeKeys(); err != nil {
 		s.Logger.Warn("the node's private key has only one intact copy", "error", err)
 	}
-	cached := s.Store.View().Record()
-	unchecked := cached.Seq > 0 && cached.Origin == keystore.FromUncheckedFile
-	if s.Store.Config().HasRole(config.RoleVoter) && s.Store.Corruption() == nil && !unchecked {
+	if s.Store.Config().HasRole(config.RoleVoter) && s.Store.Corruption() == nil && !s.Store.View().Record().Unchecked() {
 		return nil
 	}
 	if err := s.Learn(ctx); err != nil {
@@ -228,7 +216,7 @@ func (s *Service) Prepare(ctx context.Context) error {
 	switch r := s.Store.View().Record(); {
 	case r.Seq == 0:
 		return s.Store.Corruption()
-	case r.Origin == keystore.FromUncheckedFile:
+	case r.Unchecked():
 		s.Logger.Warn("the cached trust record has no checksum and no voter confirmed it: " +
 			"if this node cannot connect to running voters, copy trust/record.json from one of them and restart it")
 	}
@@ -239,18 +227,14 @@ func (s *Service) Prepare(ctx context.Context) error {
 // may be partitioned from the rest and have an old record.
 func (s *Service) Learn(ctx context.Context) (err error) {
 	var known uint64
-	if r := s.Store.View().Record(); r.Origin != keystore.FromUncheckedFile {
+	if r := s.Store.View().Record(); !r.Unchecked() {
 		known = r.Seq
 	}
 	all := s.askAll(ctx, s.Members.Voters(), question{After: &known})
 	s.cutOff.Store(!slices.ContainsFunc(all, func(st nodeAnswer) bool { return st.err == nil }))
 	for _, st := range all {
-		if st.Record == nil {
-			continue
-		}
-		// One voter's corrupt file must not keep this node from starting.
-		if failed := s.Store.UpdateRecord(st.Record, keystore.FromCache); !errors.Is(failed, keystore.ErrSequenceMismatch) {
-			err = errors.Join(err, failed)
+		if st.Record != nil {
+			err = errors.Join(err, s.Store.UpdateRecord(st.Record, keystore.FromCache))
 		}
 	}
 	return err

@@ -64,9 +64,6 @@ func parsePolicyChange(req *edgereelv1.UpdateAccessRequest) (c policyChange, err
 	return c, err
 }
 
-// restricts reports whether the change promises that some requests will be rejected.
-func (c policyChange) restricts() bool { return c.require != nil && *c.require || len(c.networks) > 0 }
-
 // String describes the change for the audit log.
 func (c policyChange) String() string {
 	var parts []string

@@ -1,7 +1,6 @@
 package trust
 
 import (
-	"context"
 	"fmt"
 	"net/netip"
 	"strings"
@@ -72,24 +71,4 @@ func TestPolicy_SurvivesRotationAndRestart(t *testing.T) {
 	if !c.nodes["b"].Store.Policy("acme").Required {
 		t.Error("the policy is lost")
 	}
-}
-
-// previousRelease responds to a trust call as v0.2.0 does.
-type previousRelease struct{}
-
-func (previousRelease) Call(context.Context, string, string, []byte) ([]byte, error) {
-	return []byte(`{"saved":1,"votes":false,"expires_at_ms":1,"now_ms":1}`), nil
-}
-
-func TestPolicy_NeedsEveryNodeToEnforceIt(t *testing.T) {
-	c := newTrio(t)
-	s, require := c.nodes["a"], policyChange{require: new(true)}
-	_, err := s.RestrictEdges(t.Context())
-	c.must(err)
-	c.must(s.checkEnforced(t.Context(), require))
-	s.Mesh = previousRelease{}
-	if err := s.checkEnforced(t.Context(), require); !strings.Contains(fmt.Sprint(err), "not_activated") {
-		t.Errorf("got %v", err)
-	}
-	c.must(s.checkEnforced(t.Context(), policyChange{require: new(false)}))
 }

@@ -67,15 +67,13 @@ func adviceAfter(failures []error) string {
 // voterUnavailable is the response of a voter that could not decide on a claim.
 type voterUnavailable struct{ error }
 
-// responseError describes a response other than 200. Up to v0.6.0, a voter gives every error the
-// status 403, so that only the effect in its text tells them apart.
+// responseError describes a response other than 200.
 func responseError(response *http.Response, body []byte) error {
 	err := fmt.Errorf("%s: %.300s", response.Status, bytes.TrimSpace(body))
-	switch {
-	case response.StatusCode == http.StatusServiceUnavailable,
-		bytes.Contains(body, []byte("not_applied_retryable: ")), bytes.Contains(body, []byte("unknown: ")):
+	switch response.StatusCode {
+	case http.StatusServiceUnavailable:
 		return voterUnavailable{err}
-	case response.StatusCode == http.StatusForbidden:
+	case http.StatusForbidden:
 		return claimRefusal{err}
 	}
 	return err

@@ -12,7 +12,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/trust/keystore"
@@ -153,8 +152,6 @@ func TestReadmit_AdvisesJoiningOnlyAfterARefusal(t *testing.T) {
 	}{
 		"refused":             {[]error{silent, refused}, "they refuse it"},
 		"one may still agree": {[]error{refused, response(http.StatusServiceUnavailable, "set the clocks")}, "retry"},
-		"retryable on v0.6.0": {[]error{response(http.StatusForbidden, api.Refuse("not_activated", "wait").Error())}, "retry"},
-		"undecided on v0.6.0": {[]error{response(http.StatusForbidden, api.Refuse("trust_undecided", "wait").Error())}, "retry"},
 		"unreachable":         {[]error{silent}, "check that it can reach"},
 	} {
 		if got := adviceAfter(test.failures); !strings.Contains(got, test.want) {

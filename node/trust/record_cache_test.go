@@ -95,6 +95,9 @@ func TestRecordCache_UncheckedFileNeverOutranksTheRegistry(t *testing.T) {
 					t.Fatalf("after %s: node %s accepts the revoked tokens", before, node)
 				}
 			}
+			if stored, err := storedRecord(s); err != nil || stored.Unchecked() {
+				t.Errorf("after %s: the file still has no checksum: %v", before, err)
+			}
 		}
 	}
 }
@@ -129,34 +132,6 @@ func TestRenewedCertificate_ComesFromTheRecordIfItsFileIsCorrupt(t *testing.T) {
 		if !c.view("a").Credentials.Leaf().Equal(want) {
 			t.Errorf("byte %d: the node uses another certificate", at)
 		}
-	}
-}
-
-// A v0.2.0 node passes on whatever its file holds. A record with a raised sequence number
-// would hide the registry's next changes from the node that receives it.
-func TestRecordCache_CorruptRecordOfAPeerNeverOutranksTheRegistry(t *testing.T) {
-	c := revokedTrio(t)
-	// Node b stands in for v0.2.0, which trusts its file as it trusts the registry.
-	corrupt := *c.view("b").Record()
-	corrupt.Seq ^= 8
-	text, err := json.Marshal(&corrupt)
-	c.must(err)
-	c.must(c.nodes["b"].Store.UpdateRecord(text, keystore.FromRegistry))
-
-	c.must(os.Remove(c.nodes["a"].Store.Path(recordFiles[1])))
-	text, err = json.Marshal(c.view("a").Record())
-	c.must(err)
-	c.must(os.WriteFile(c.nodes["a"].Store.Path(recordFiles[0]), text, 0o600))
-	c.start("a") // its first start after the upgrade
-	c.must(c.nodes["a"].Prepare(t.Context()))
-
-	c.must(c.nodes["c"].change(t.Context(), keystore.Event{Action: "tokens revoked"}, func(_ *keystore.View, next *keystore.Record) error {
-		next.Holders["later"] = next.Seq
-		return nil
-	}))
-	c.work()
-	if c.view("a").Record().LowestNumber("", "later") == 0 {
-		t.Error("the upgraded node ignores a revocation")
 	}
 }
 

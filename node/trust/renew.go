@@ -86,9 +86,7 @@ type pendingKey struct {
 
 func (s *Service) renew(ctx context.Context, v *keystore.View, key *pendingKey) ([]byte, error) {
 	cert := v.Credentials.Leaf()
-	// Until edges are restricted, this node may be rolled back to v0.2.0, which reads
-	// only identity.key.
-	if v.RestrictsEdges() && !cert.Equal(key.replaces) {
+	if !cert.Equal(key.replaces) {
 		change, err := s.Store.NewKeyChange(v)
 		if err != nil {
 			return nil, err

@@ -75,9 +75,6 @@ func (s *Service) revokeHolder(ctx context.Context, e keystore.Event, req *edger
 		e.About += fmt.Sprint(" before number ", r.GetBeforeNumber())
 	}
 	if r.tenant != "" {
-		if err := s.checkKnowsTenants(ctx, "revoking one tenant's tokens", "Finish the upgrade, or have an administrator pass --tenant all."); err != nil {
-			return nil, err
-		}
 		e.About += " (" + string(r.tenant) + ")"
 	}
 	if slices.Contains(s.tenantsOf(r, ended), string(token.TenantBrand)) {
@@ -155,21 +152,4 @@ func (s *Service) tenantsOf(r revocation, ended []keystore.Issued) (tenants []st
 	}
 	slices.Sort(tenants)
 	return slices.Compact(tenants)
-}
-
-// checkKnowsTenants refuses a change that a v0.3.0 node would not understand. Such a node
-// rejects tokens with narrow roles, and ignores a revocation for one tenant.
-func (s *Service) checkKnowsTenants(ctx context.Context, what, hint string) error {
-	if _, err := s.latest(ctx); err != nil {
-		return err
-	}
-	if !s.Registry.State().KnowsTenants() {
-		return api.RefuseWithHint("not_activated", hint, "%s needs a newer release than v0.3.0 on every voter", what)
-	}
-	for _, st := range s.askLive(ctx) {
-		if st.err == nil && st.Votes && !st.KnowsTenants { // voters check an edge's calls again
-			return api.RefuseWithHint("not_activated", hint, "%s needs a newer release on node %s", what, st.node)
-		}
-	}
-	return nil
 }

@@ -92,7 +92,7 @@ func (s *Service) Run(ctx context.Context) {
 	jobs.Go(func() { s.repeat(ctx, "renew the certificate", s.certification()) })
 	jobs.Go(func() { s.repeat(ctx, "admit invited nodes", s.admit) })
 	jobs.Go(func() { s.repeat(ctx, "record the voters", s.recordVoters) })
-	jobs.Go(func() { s.repeat(ctx, "restrict edges", s.restriction()) })
+	jobs.Go(func() { s.migrateEdges(ctx) })
 	jobs.Go(func() { s.repeat(ctx, "read the issued tokens", s.readTokens) })
 	for logged := s.Store.SavedSeq(); ; {
 		state, changed := s.Registry.Changed()

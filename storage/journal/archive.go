@@ -129,33 +129,6 @@ func (a *archiveClient) list(ctx context.Context, seq uint64) (listing, error) {
 	return found, err
 }
 
-// find returns those of refs that the archive has and the journal lacks. It stops
-// at an error, so the remaining segments are fetched from a peer.
-func (a *archiveClient) find(refs []SegmentRef) (found Ranges) {
-	var names listing
-	folder, sealed := "", a.shape.end(a.table.sealedCount())
-	for _, ref := range refs {
-		if ref.Last <= sealed && a.table.locationOf(ref.First) != nowhere {
-			continue
-		}
-		if next := archiveFolder(a.shape.number(ref.First)); next != folder {
-			var err error
-			if names, err = a.list(a.lifetime, ref.First); err != nil {
-				a.logger.Warn("cannot list the archive", "shard", a.shape.shard, "error", err)
-				break
-			}
-			folder = next
-		}
-		if names.has(ref) {
-			found = found.With(ref.span())
-		}
-		if span := a.shape.packOf(ref.First); slices.Contains(names.packs[span.First], a.shape.archivedPackName(span, ref.Digest)) {
-			found = found.With(span)
-		}
-	}
-	return found
-}
-
 // putSegment writes a verified segment to the archive and reads it back. It overwrites any
 // copy from another node, because that node may have failed to sync it.
 func (a *archiveClient) putSegment(ctx context.Context, ref SegmentRef, data []byte) error {

@@ -15,9 +15,6 @@ func (j *Journal) FirstHere() (SegmentRef, bool) {
 	return j.SegmentAt(intact[0].First)
 }
 
-// Archive calls ArchiveContext with a context that ends when the journal is closed.
-func (j *Journal) Archive(ref SegmentRef) error { return j.ArchiveContext(j.lifetime, ref) }
-
 // ArchiveContext moves a sealed segment, normally the one returned by FirstHere, to the
 // archive. The local file is removed only after the archived copy is durable and has been
 // read back. If writing to the archive fails, the journal is unchanged and the call can be

@@ -54,19 +54,6 @@ type gapReporter struct {
 // including those that are written off, but not those that are pruned.
 func (j *Journal) Unavailable() Ranges { return j.table.unavailable() }
 
-// Damaged returns the sealed segments that have been found corrupt or unreadable and are
-// not yet repaired. Repair or InstallSegment repairs them.
-func (j *Journal) Damaged() []SegmentRef {
-	corrupt := j.table.currentInventory().corrupt
-	refs := []SegmentRef{}
-	for first := range j.shape.firsts(corrupt) {
-		if ref, ok := j.SegmentAt(first); ok {
-			refs = append(refs, ref)
-		}
-	}
-	return refs
-}
-
 // markCorrupt marks the sealed segment that contains seq as corrupt if err indicates
 // data loss. It returns err, or a *MissingError if the segment is written off.
 func (g *gapReporter) markCorrupt(seq uint64, err error) error {

@@ -26,7 +26,7 @@ const (
 	indexPage = archivePerFolder
 	// maxIndexHeader allows for the longest path.
 	maxIndexHeader = 4096 + 64
-	// noArchive stands in for the archive's location, which v0.2.0 requires.
+	// noArchive is the location in the header of a journal that has no archive.
 	noArchive = "another node's journal or archive"
 )
 

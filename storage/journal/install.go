@@ -7,40 +7,10 @@ import (
 	"io"
 )
 
-// Missing returns the refs that must be fetched from a peer, because they are not in
-// the journal, the archive or the staging directory. It also returns segments that are
-// marked as damaged.
-func (j *Journal) Missing(refs []SegmentRef) ([]SegmentRef, error) {
-	archived, unavailable := j.archive.find(refs), j.Unavailable()
-	var missing []SegmentRef
-	for _, ref := range refs {
-		if archived.Contains(ref.First) {
-			continue
-		}
-		if unavailable.Contains(ref.First) {
-			missing = append(missing, ref)
-			continue
-		}
-		if have, _ := j.SegmentAt(ref.First); have == ref {
-			continue
-		}
-		// Verify the staged file's digest. It may have been moved there unchecked by
-		// setAside, when an earlier segment was found to be corrupt.
-		s, err := j.files.readStaged(ref.First, true)
-		if err != nil {
-			return nil, err
-		}
-		if s.ref != ref {
-			missing = append(missing, ref)
-		}
-	}
-	return missing, nil
-}
-
 // InstallSegment reads a sealed segment, verifies its digest, records and hash chain, and
 // stores it durably. A segment that is missing or marked as damaged is readable
 // immediately. One beyond the journal's sealed segments waits in the staging directory for
-// Restore or ResetTo. If the segment contradicts the journal, InstallSegment returns a
+// Restore. If the segment contradicts the journal, InstallSegment returns a
 // *DivergenceError.
 func (j *Journal) InstallSegment(ref SegmentRef, r io.Reader) error {
 	if err := j.repairer.receive(j.lifetime, ref, r); err != nil {
@@ -92,22 +62,4 @@ func (rp *repairer) install(ctx context.Context, ref SegmentRef, data []byte) er
 		return rp.store.whileInstalling(func() error { return rp.store.adoptArchived(s) })
 	}
 	return rp.store.whileInstalling(func() error { return rp.store.installLocal(s, data) })
-}
-
-// InstallTail calls ResetTo with tail and all sealed or staged segments that precede
-// it.
-func (j *Journal) InstallTail(tail []byte) error {
-	r, _, err := j.shape.decodeTail(tail)
-	if err != nil {
-		return fmt.Errorf("install tail: %w", err)
-	}
-	var refs []SegmentRef
-	for first := uint64(1); first < r.first; first += uint64(j.cfg.SegmentRecords) {
-		s, ok := j.store.neighbour(first)
-		if !ok {
-			return fmt.Errorf("install tail: segment at %d: %w", first, ErrNotFound)
-		}
-		refs = append(refs, s.ref)
-	}
-	return j.ResetTo(refs, tail)
 }

@@ -3,8 +3,6 @@ package journal
 import (
 	"bytes"
 	"encoding/binary"
-	"errors"
-	"io/fs"
 
 	"github.com/edgereel/edgereel/storage/internal/disk"
 )
@@ -26,13 +24,12 @@ func (v inventory) encode() []byte {
 	return binary.BigEndian.AppendUint64(appendRanges(appendRanges(nil, v.unarchived), v.corrupt), v.scrubbed)
 }
 
-// readInventory returns the stored inventory. v0.2.0 wrote none, and had archived every
-// indexed segment. If the file is corrupt, Repair looks for all segments again.
+// readInventory returns the stored inventory. If the file is corrupt, Repair looks for all segments again.
 func (ss *segmentStore) readInventory(indexed uint64) (inventory, error) {
 	unsure := inventory{unarchived: Ranges{}.With(Range{1, ss.shape.end(indexed)})}
 	raw, err := ss.files.readFile(inventoryName)
 	switch {
-	case errors.Is(err, fs.ErrNotExist) && ss.index.archiveLocation() != noArchive:
+	case ss.precedesInventory(err):
 		return inventory{}, nil
 	case err != nil && !disk.IsDataLoss(err):
 		return inventory{}, err

@@ -24,9 +24,9 @@ type Config struct {
 	VerifySegments int
 	// SetAside makes Open move corrupt segments out of the journal instead of
 	// failing. The journal then ends before the corruption. The caller must restore
-	// the rest with Restore or ResetTo before appending.
+	// the rest with Restore before appending.
 	SetAside bool
-	// Archive is the directory to which [Journal.Archive] moves this shard's segments.
+	// Archive is the directory to which [Journal.ArchiveContext] moves this shard's segments.
 	// Several nodes may share it. Its parent must exist.
 	Archive string
 	// ArchiveStore is used instead of Archive if it is set.

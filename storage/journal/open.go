@@ -23,7 +23,7 @@ func (j *Journal) open() error {
 	var damage *disk.DamageError
 	if j.cfg.SetAside && errors.As(err, &damage) && damage.File == resetName {
 		// Dropping the corrupt plan is safe. The caller will notice that the journal
-		// still lacks data, and will call ResetTo again.
+		// still lacks data, and will call Restore again.
 		j.status.note(0, "discarding the damaged plan of an interrupted journal reset", "shard", j.cfg.Shard, "error", err)
 		err = j.files.Remove(resetName)
 	}

@@ -378,26 +378,6 @@ func TestJournal_CostIsIndependentOfArchivedHistory(t *testing.T) {
 	}
 }
 
-// v0.2.0 does not update the inventory when it archives a segment during a rollback.
-func TestJournal_RepairAfterRollback(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		const last = 4*testSegment + 1
-		dir, archive, peer := t.TempDir(), t.TempDir(), openWith(t, memoryConfig(nil), last)
-		j := openArchiving(t, dir, archive)
-		restoreFrom(t, j, peer, last)
-		noError(t, repair(j, &peerSource{peer: peer}))
-		stale, err := j.files.readFile(inventoryName)
-		noError(t, err)
-		archiveSome(t, j, 2)
-		noError(t, j.files.writeFile(inventoryName, stale))
-		noError(t, j.index.truncate(2)) // v0.2.0 indexes only archived segments
-		noError(t, j.Close())
-		j = openArchiving(t, dir, archive)
-		noError(t, repair(j, &peerSource{}))
-		checkJournal(t, j, last)
-	})
-}
-
 // The peer with the copy may be unreachable during the first attempt.
 func TestJournal_RepairRetriesWrittenOffSegments(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -33,7 +33,8 @@ type resetter struct {
 // Restore brings the journal up to a snapshot, given its tail and, if it lists them, the
 // references of its sealed segments. It uses only the local disk. Segments that are not
 // there become missing, and Repair fetches them. A journal that already extends further
-// normally keeps its extra records. In other respects, Restore is like ResetTo.
+// normally keeps its extra records. A crash leaves either the old journal or the new one. If a record
+// differs between the two, Restore returns a *DivergenceError and changes nothing.
 func (j *Journal) Restore(refs []SegmentRef, tail []byte) error {
 	if covered, err := j.resetter.covers(refs, tail); covered || err != nil {
 		return err
@@ -68,27 +69,6 @@ func (j *Journal) Truncate(seq uint64) error {
 		return err
 	}
 	return j.resetter.reset(resetPlan{tail: tail})
-}
-
-// ResetTo makes the journal consist of exactly the segments in refs, which must be
-// present or installed, followed by the records in tail. Later records are dropped,
-// and the log replay appends them again. A crash leaves either the old journal or the
-// new one. If a record differs between the two, ResetTo returns a *DivergenceError and
-// changes nothing.
-func (j *Journal) ResetTo(refs []SegmentRef, tail []byte) error {
-	if t, _, err := j.shape.decodeTail(tail); err == nil && len(refs) == 0 && t.first > 1 {
-		return fmt.Errorf("reset journal of shard %d: no segments precede the tail at %d", j.cfg.Shard, t.first)
-	}
-	archived := j.archive.find(refs)
-	for _, ref := range refs {
-		if _, ok := j.store.neighbour(ref.First); !ok && !archived.Contains(ref.First) {
-			return fmt.Errorf("reset journal of shard %d: segment at %d is not installed: %w", j.cfg.Shard, ref.First, ErrNotFound)
-		}
-	}
-	if err := j.resetter.reset(resetPlan{refs: refs, tail: tail}); err != nil {
-		return err
-	}
-	return j.store.whileInstalling(func() error { return j.store.noteArchived(archived...) })
 }
 
 func (rs *resetter) reset(plan resetPlan) error {
@@ -131,8 +111,8 @@ func (rs *resetter) reset(plan resetPlan) error {
 	return nil
 }
 
-// settleDoubts verifies the segments that readers failed to read while ResetTo was
-// running. They were not marked as corrupt at the time, because ResetTo may merely
+// settleDoubts verifies the segments that readers failed to read while a reset was
+// running. They were not marked as corrupt at the time, because a reset may merely
 // have removed their files.
 func (rs *resetter) settleDoubts() {
 	for first := range rs.table.endDoubts() {

@@ -35,12 +35,6 @@ func (j *Journal) Verify(ctx context.Context, next func(context.Context) error) 
 	return j.VerifyRanges(ctx, Ranges{{1, j.shape.end(j.table.sealedCount())}}, next)
 }
 
-// VerifyLocal is like Verify for the segments on local disk. Use it to check those that
-// Open skipped because of VerifySegments.
-func (j *Journal) VerifyLocal(ctx context.Context, next func(context.Context) error) error {
-	return j.VerifyRanges(ctx, j.table.localRanges(), next)
-}
-
 // VerifyRanges is like Verify for the segments that hold the given records.
 func (j *Journal) VerifyRanges(ctx context.Context, ranges Ranges, next func(context.Context) error) error {
 	return j.scrubber.verifyRanges(ctx, ranges, next)
@@ -135,12 +129,6 @@ func (sc *scrubber) scrubArchived(ctx context.Context) (ScrubStep, error) {
 		}
 		return sc.store.saveInventory()
 	})
-}
-
-// ScrubArchive calls ScrubArchived and stores the new position.
-func (j *Journal) ScrubArchive(ctx context.Context) error {
-	_, err := j.ScrubArchived(ctx)
-	return errors.Join(err, j.store.whileInstalling(j.store.saveInventory))
 }
 
 // scrubNext verifies the first segment of all after position, or else the oldest. After each
@@ -243,7 +231,7 @@ func (sc *scrubber) verifyLater(span Range) {
 }
 
 // verifyAdopted checks the segments that were set aside at startup and then restored. A
-// call of VerifyLocal in between does not see them.
+// call of VerifyRanges in between does not see them.
 func (sc *scrubber) verifyAdopted(ctx context.Context) {
 	sc.mu.Lock()
 	unverified := sc.unverified

@@ -145,7 +145,7 @@ func (jf *journalFiles) writeSegment(name string, data []byte) error {
 	return jf.syncNames(path.Dir(name))
 }
 
-// stagedSegment returns the path at which an installed segment waits for ResetTo.
+// stagedSegment returns the path at which an installed segment waits for Restore.
 func stagedSegment(first uint64) string { return stagedName + "/" + segmentName(first) }
 
 // readStaged reads the trailer of a staged segment, and verifies its digest if check

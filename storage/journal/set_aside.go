@@ -8,7 +8,7 @@ import (
 
 // setAside truncates the journal before the corrupt segment that starts at sequence
 // number bad, and moves that segment to the damaged directory. Later synced segments
-// move to the staging directory, where ResetTo finds them, so only the corrupt segment
+// move to the staging directory, where Restore finds them, so only the corrupt segment
 // has to be fetched from a peer. Every step is idempotent, because after a crash the
 // next Open repeats the work, unless the journal's new end has already been
 // recorded.
@@ -43,7 +43,7 @@ func (l *loading) setAside(bad uint64, cause error) error {
 			err = l.files.Rename(segmentName(first), disk.DamagedName+"/"+segmentName(first))
 		case first >= l.mark.first:
 			// This segment is not known to be fully synced. Delete it instead of
-			// staging it, because ResetTo assumes that staged segments are durable.
+			// staging it, because Restore assumes that staged segments are durable.
 			// The Raft log still has its unsynced records.
 			err = l.files.Remove(segmentName(first))
 		default:

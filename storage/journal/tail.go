@@ -8,18 +8,6 @@ import (
 	"github.com/edgereel/edgereel/storage/internal/disk"
 )
 
-// At returns the journal's state as of seq, which must be present, in the form that
-// ResetTo accepts: the sealed segments up to seq, and the remaining records encoded as
-// a tail. Unlike TailAt, it reads the archive if necessary.
-func (j *Journal) At(seq uint64) ([]SegmentRef, []byte, error) {
-	tail, err := j.reader.tailAt(j.reader.openAnywhere, seq)
-	if err != nil {
-		return nil, nil, err
-	}
-	refs, err := j.RefsAt(seq)
-	return refs, tail, err
-}
-
 // RefsAt returns the references of all segments that are sealed as of seq.
 func (j *Journal) RefsAt(seq uint64) ([]SegmentRef, error) {
 	count := j.shape.number(seq + 1)
@@ -44,12 +32,6 @@ func (j *Journal) RefsAt(seq uint64) ([]SegmentRef, error) {
 // are immutable, so a snapshot can save its sequence number first and call TailAt later.
 // It fails if they have been archived since.
 func (j *Journal) TailAt(seq uint64) ([]byte, error) { return j.reader.tailAt(j.reader.openLocal, seq) }
-
-// Tail returns the unsealed records as one blob.
-func (j *Journal) Tail() ([]byte, error) {
-	seq, _ := j.Last()
-	return j.TailAt(seq)
-}
 
 func (rd *journalReader) tailAt(open opener, seq uint64) (tail []byte, err error) {
 	if last, _ := rd.head.last(); seq > last {
@@ -110,7 +92,7 @@ func (s segmentShape) encodeTail(first uint64, before [32]byte, count uint32, fr
 	return binary.BigEndian.AppendUint32(b, disk.GroupCRC(s.shard, b))
 }
 
-// decodeTail verifies and decodes the output of Journal.Tail. frames holds the encoded
+// decodeTail verifies and decodes the output of Journal.TailAt. frames holds the encoded
 // records and points into b. An empty b represents an empty journal.
 func (s segmentShape) decodeTail(b []byte) (r run, frames []byte, err error) {
 	if len(b) == 0 {

@@ -47,8 +47,7 @@ type FS struct {
 	fault  Fault
 	before func(what, name string)
 	dead   bool // set by Exit and Crash; blocks all writes
-	syncs  int
-	limit  int // maximum total size in bytes; 0 means no limit
+	limit  int  // maximum total size in bytes; 0 means no limit
 }
 
 // move is a create, rename or remove, with the directories that it affects.
@@ -337,7 +336,6 @@ func (f *memFile) Sync() error {
 	if f.fs.dead {
 		return err
 	}
-	f.fs.syncs++
 	if goOn {
 		for _, w := range f.data.dirty {
 			f.data.stable = w.on(f.data.stable)
@@ -486,11 +484,4 @@ func (m *FS) total() (n int) {
 		n += len(d.now)
 	}
 	return n
-}
-
-// Syncs returns the number of file syncs so far.
-func (m *FS) Syncs() int {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return m.syncs
 }

@@ -28,7 +28,6 @@ type Group struct {
 	log    *Log
 	id     uint32
 	ticket atomic.Uint64 // sequence number of the group's last queued write
-	taken  atomic.Uint64 // bytes appended since the last compaction
 
 	mu      sync.Mutex
 	view    extent
@@ -74,9 +73,6 @@ func (g *Group) Ticket() uint64 { return g.ticket.Load() }
 // Ticket, are durable. It returns disk.ErrFailed if a write failed, or disk.ErrClosed
 // after Close or Abandon.
 func (g *Group) Await(ticket uint64) error { return g.log.await(ticket) }
-
-// LogBytes returns the bytes appended since the log was last compacted or opened.
-func (g *Group) LogBytes() uint64 { return g.taken.Load() }
 
 // GetLog reads the entry at index into out, or returns raft.ErrLogNotFound. Data is
 // shared between callers and must not be modified. A checksum mismatch returns a
@@ -234,11 +230,7 @@ func (g *Group) show(r *request) {
 	switch r.kind {
 	case opAppend:
 		g.cache.store(r.logs, len(r.records), r.ticket)
-		g.taken.Add(uint64(len(r.records)))
 	case opCut:
-		if r.after.first != g.view.first {
-			g.taken.Store(0)
-		}
 	default:
 		return
 	}

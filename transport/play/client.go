@@ -211,9 +211,6 @@ func (c *Client) DrainingFor() time.Duration {
 	return time.Since(c.toldAt)
 }
 
-// MaxRequestBytes returns the largest body the node reads.
-func (c *Client) MaxRequestBytes() int { return int(c.limits.maxRequest) }
-
 // Do sends one request with the given bearer token and waits for the response. It
 // appends the response body to the last argument and returns the extended slice. Every
 // error is an *Error. If ctx is done first, Do sends a cancel frame to the node.

@@ -21,8 +21,8 @@
 // The streams of [Heartbeats] use the same framing. Each request frame holds a batch of
 // heartbeats, and its response frame holds their responses in the same order.
 //
-// Version 2 adds two things, which are used only if the stream layer says that the peer reads
-// them. If a stream's version byte is 2, its requests are one DEFLATE stream, flushed after
+// Version 2 adds two things, which are used only if the stream layer has lanes.
+// If a stream's version byte is 2, its requests are one DEFLATE stream, flushed after
 // each request, and the entries' secrets are masked (mask.go). And a snapshot can be sent as an
 // offer, numbered pieces on any streams, and an end with its digest (snapshot_wire.go).
 //

@@ -16,8 +16,8 @@ const HeartbeatGroup = math.MaxUint32
 // Heartbeats carries the heartbeats of all of a node's groups, in batches on one
 // stream per peer. The receiver responds to a batch without waiting for any group. It
 // declines the heartbeats that a group cannot acknowledge immediately, and the sender
-// repeats those on that group's own stream. Peers that do not accept the shared stream,
-// such as v0.2.0, get all their heartbeats that way.
+// repeats those on that group's own stream. A peer that does not accept the shared stream
+// gets all its heartbeats that way.
 //
 // The mutex guards the maps, and each link's ready, queue and due.
 type Heartbeats struct {

@@ -15,7 +15,6 @@ type router interface {
 	Route(target raft.ServerAddress) (distant, lane bool)
 	DialLane(target raft.ServerAddress, timeout time.Duration) (net.Conn, error)
 	DialPool(ctx context.Context, target raft.ServerAddress, urgent bool, timeout time.Duration) (conn net.Conn, release func(), err error)
-	WireVersion(conn net.Conn) byte
 }
 
 // route is how entries reach a peer. They are compressed if it is distant, and use the group's
@@ -27,11 +26,6 @@ func (t *Transport) route(target raft.ServerAddress) (r route) {
 		r.distant, r.lane = t.router.Route(target)
 	}
 	return r
-}
-
-// readsVersion2 reports whether a stream's peer takes compressed streams and snapshots in pieces.
-func (t *Transport) readsVersion2(conn net.Conn) bool {
-	return t.router != nil && t.router.WireVersion(conn) >= wireCompressed
 }
 
 // dial returns a new stream to a replica.
@@ -54,7 +48,7 @@ func (t *Transport) open(conn net.Conn, r route) (*stream, error) {
 		return nil, ErrClosed
 	}
 	version := byte(wireVersion)
-	if r.distant && t.cfg.Compress && t.readsVersion2(conn) {
+	if r.distant && t.cfg.Compress {
 		version = wireCompressed
 	}
 	s := &stream{conn: conn, r: bufio.NewReader(conn), timeout: t.cfg.Timeout, secrets: t.cfg.Hooks.Secrets}

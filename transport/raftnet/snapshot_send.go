@@ -30,7 +30,7 @@ func (t *Transport) InstallSnapshot(_ raft.ServerID, target raft.ServerAddress, 
 		return err
 	}
 	defer t.drop(s.conn)
-	if q.Size > pieceBytes && t.readsVersion2(s.conn) {
+	if q.Size > pieceBytes && t.router != nil {
 		var digest []byte
 		if digest, err = t.sendPieces(s, target, q, data); err == nil {
 			// The first stream's connection may have ended while other lanes carried the pieces.

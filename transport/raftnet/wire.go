@@ -11,9 +11,7 @@ import (
 )
 
 const (
-	// prefaceMagic is the first byte of every stream. It is not a valid RPC type in
-	// raft.NetworkTransport, so an older build that uses that transport closes the
-	// stream instead of misreading it.
+	// prefaceMagic is the first byte of every stream.
 	prefaceMagic = 0xE7
 	wireVersion  = 1
 	// wireCompressed replaces wireVersion on a stream whose requests are compressed.

@@ -7,7 +7,7 @@
 // the call was sent and whether the peer responded.
 //
 // A call never waits for a trunk to open. It falls back to [transport.RPC] if the
-// trunk is still opening or has failed, if the peer runs an older build, or if the
+// trunk is still opening or has failed, if the peer does not serve trunks, or if the
 // call is so large that it would delay others.
 //
 // # Concurrency

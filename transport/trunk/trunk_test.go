@@ -226,7 +226,7 @@ func TestTrunk_ErrorsAreThoseOfCalls(t *testing.T) {
 	})
 }
 
-func TestTrunk_OlderBuildGetsCalls(t *testing.T) {
+func TestTrunk_APeerWithoutTrunksGetsCalls(t *testing.T) {
 	loopback.Simulate(t, func(t *testing.T) {
 		c := newCluster(t)
 		a := c.start(t, "a", echo, false)

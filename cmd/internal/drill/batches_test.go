@@ -9,6 +9,7 @@ import (
 
 	"github.com/edgereel/edgereel/cmd/internal/cli"
 	"github.com/edgereel/edgereel/node/backup"
+	"github.com/edgereel/edgereel/testkit/oldbackup"
 )
 
 // separateGroups rewrites the backup of prod in format 1, in which groups share no file, so
@@ -22,7 +23,7 @@ func (l lost) separateGroups(t *testing.T) {
 			must(w.Unbatch(t.Context(), group, head))(t)
 		}
 		head.Serial, head.Batched = 0, backup.Batched{}
-		check(t, w.PutHead(t.Context(), group, head))
+		oldbackup.PutHead(t, w.Series, r.Keys.SigningKey, group, head)
 	}
 	for _, dir := range []string{"heads", "batches"} {
 		check(t, os.RemoveAll(filepath.Join(l.target, "prod", r.ID, dir)))

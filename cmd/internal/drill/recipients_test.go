@@ -11,6 +11,7 @@ import (
 	"github.com/edgereel/edgereel/cmd/internal/cli"
 	"github.com/edgereel/edgereel/node/backup"
 	"github.com/edgereel/edgereel/node/backup/restore"
+	"github.com/edgereel/edgereel/testkit/oldbackup"
 )
 
 // A later series for another recipient has the newest state, and at first no segments.
@@ -29,7 +30,7 @@ func testNewRecipient(t *testing.T, l lost) {
 		chain, head := must(old.Chain(ctx, group, backup.Latest))(t), must(old.Head(ctx, group))(t)
 		upload(append(chain.Entries, chain.Snapshot)...)
 		head.RestorePointMS += 60_000
-		check(t, w.PutHead(ctx, group, head))
+		oldbackup.PutHead(t, w.Series, old.Keys.SigningKey, group, head)
 	}
 	l.refuses(t, cli.ExitFailed, "may hold newer player blocks", "prod-2", "--yes")
 	next.refuses(t, cli.ExitFailed, "missing_segment", "prod-2", "--yes")

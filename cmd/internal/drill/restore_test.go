@@ -18,6 +18,7 @@ import (
 	"github.com/edgereel/edgereel/node/backup"
 	"github.com/edgereel/edgereel/node/backup/lineage"
 	"github.com/edgereel/edgereel/node/backup/restore"
+	"github.com/edgereel/edgereel/testkit/oldbackup"
 	"github.com/edgereel/edgereel/testkit/servers"
 	"github.com/edgereel/edgereel/testkit/tier"
 )
@@ -184,12 +185,13 @@ func testSecondRestore(t *testing.T, l lost) {
 // Shard 1's backup ends before players register and are blocked in the other shards.
 func testShardEndsEarlier(t *testing.T, l lost) {
 	d := newDamage(t, l)
+	reader := d.reader(t, "prod")
 	for _, m := range slices.Concat(d.manifests(t, backup.KindEntries), d.manifests(t, backup.KindSnapshot)) {
 		if m.Index > max(l.early.Index, l.early.Snapshot.Index) {
 			d.remove(m.Name)
 		}
 	}
-	check(t, d.writer(t).PutHead(t.Context(), 1, l.early))
+	oldbackup.PutHead(t, reader.Series, reader.Keys.SigningKey, 1, l.early)
 	r := d.restore(t, "prod-2")
 	if len(r.rows(t, restore.UnclaimedFile)) != 0 || r.Restored.Shards[0].AddedWallets == 0 {
 		t.Fatalf("want claims without wallets, and no wallet without a claim: %+v", r.Restored)

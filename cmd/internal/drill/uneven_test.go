@@ -9,6 +9,7 @@ import (
 	"github.com/edgereel/edgereel/cmd/internal/cli"
 	"github.com/edgereel/edgereel/node/backup"
 	"github.com/edgereel/edgereel/storage/objectstore"
+	"github.com/edgereel/edgereel/testkit/oldbackup"
 )
 
 // Shard 1's backup ended an hour before the others, as in the directory of a host that gave it up.
@@ -32,7 +33,7 @@ func testUnevenEnds(t *testing.T, l lost) {
 		if group == 1 {
 			snapshot.RestorePointMS -= time.Hour.Milliseconds()
 		}
-		check(t, w.PutHead(ctx, group, backup.Head{Position: snapshot.Position, Snapshot: new(put(snapshot))}))
+		oldbackup.PutHead(t, w.Series, old.Keys.SigningKey, group, backup.Head{Position: snapshot.Position, Snapshot: new(put(snapshot))})
 	}
 	wantFinding(t, "uneven_ends", l.command("verify")...)
 	wantFinding(t, "uneven_ends", "backup", "verify", "--target", l.target)

@@ -11,7 +11,6 @@ import (
 
 	"github.com/edgereel/edgereel/internal/wait"
 	"github.com/edgereel/edgereel/node/backup"
-	"github.com/edgereel/edgereel/node/mesh/meshcall"
 )
 
 // This file finds out whether each group's history includes the end of its backup.
@@ -181,9 +180,6 @@ func (f *Fence) ask(ctx context.Context, end backup.End, attempt int) verdict {
 		return undecided
 	}
 	response, err := f.call(ctx, leader, endRequest{End: end})
-	if meshcall.OlderBuild(err) {
-		f.update(func(s *State) { s.olderPeer = true })
-	}
 	if v := verdict(response); err == nil && (v == includes || v == lacks || v == passed) {
 		return v
 	}

@@ -14,7 +14,6 @@ import (
 	"github.com/edgereel/edgereel/node/backup"
 	"github.com/edgereel/edgereel/node/leader"
 	"github.com/edgereel/edgereel/storage/objectstore"
-	"github.com/edgereel/edgereel/transport"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -143,12 +142,6 @@ func TestEnds_VotersWithoutTheTargetAskTheirOwnLeader(t *testing.T) {
 	}
 }
 
-type olderBuild struct{}
-
-func (olderBuild) Call(context.Context, string, string, []byte) ([]byte, error) {
-	return nil, &transport.CallError{Code: transport.CodeNoHandler}
-}
-
 func TestEnds_UndecidedShardDelaysOthersOnlyBriefly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, _ := voter(t, Config{Ends: endsOf(1, 2)}, nil, leading(includes), &scripted{})
@@ -157,9 +150,6 @@ func TestEnds_UndecidedShardDelaysOthersOnlyBriefly(t *testing.T) {
 		wantCode(t, f, 1, "")
 		wantCode(t, f, 2, consensus.CodeNotReady)
 		wantUploads(t, f, true)
-
-		upgraded, _ := voter(t, Config{Ends: endsOf(1, 2), Mesh: olderBuild{}}, nil, leading(includes))
-		wantCode(t, upgraded, 1, "")
 	})
 }
 

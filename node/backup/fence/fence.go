@@ -83,9 +83,8 @@ type State struct {
 	// doubts is replaced, never changed. unread is nil once the ends have been read.
 	doubts map[backup.End]doubt
 	unread error
-	// holdUntil is set by limitHold. olderPeer is true if a voter's build cannot give verdicts.
+	// holdUntil is set by limitHold.
 	holdUntil time.Time
-	olderPeer bool
 	// growing is true while another cluster extends the backup that this one is behind.
 	growing bool
 	// readAt is when the lineage was last read in the target. uploadUntil is set by allowLastUploads.
@@ -298,7 +297,7 @@ func (f *Fence) tellPeers(ctx context.Context, tree lineage.Tree, told map[strin
 	}
 	calls.Wait()
 	for i, peer := range due {
-		if errs[i] == nil || meshcall.OlderBuild(errs[i]) {
+		if errs[i] == nil {
 			told[peer] = time.Now()
 		}
 	}

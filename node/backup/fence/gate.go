@@ -52,7 +52,7 @@ func (s State) awaitsOtherGroups() bool {
 // because a leader that can commit a write can also reach that verdict.
 func (f *Fence) holds(s State, shard uint32) bool {
 	for end, level := range s.doubts {
-		if level == awaited && (end.Group == shard || !s.olderPeer && s.awaitsOtherGroups() && f.concerns(end, shard)) {
+		if level == awaited && (end.Group == shard || s.awaitsOtherGroups() && f.concerns(end, shard)) {
 			return true
 		}
 	}

@@ -19,7 +19,7 @@ func TestReportedRestorePointIsRestorable(t *testing.T) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				random, names := rand.New(rand.NewPCG(uint64(seed), 0)), []string{"a", "b", "c"}
-				c := newCluster(t, 90*time.Second, beforeActivation)
+				c := newCluster(t, 90*time.Second)
 				for range tier.Small(15, 50) {
 					c.disturb(random, names[random.IntN(len(names))])
 					c.play(1 + random.IntN(8))
@@ -46,7 +46,7 @@ func TestReportedRestorePointIsRestorable(t *testing.T) {
 }
 
 func (c *cluster) disturb(random *rand.Rand, name string) {
-	switch v := c.voters[name]; random.IntN(10) {
+	switch v := c.voters[name]; random.IntN(9) {
 	case 0:
 		v.stop()
 	case 1:
@@ -56,10 +56,8 @@ func (c *cluster) disturb(random *rand.Rand, name string) {
 	case 3:
 		must(c.t, c.log.DeleteRange(1, c.last()-1-random.Uint64N(7)))
 	case 4:
-		c.held.Store(false)
-	case 5:
 		_, _ = v.service.BackUpNow(c.t.Context(), nil) // fails on a voter that cannot write
-	case 6:
+	case 5:
 		c.run(40*time.Second, false)
 	default:
 		c.start(name, c.dir)

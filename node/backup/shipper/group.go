@@ -44,8 +44,6 @@ type group struct {
 	// head is the newest known head, and changed is when it was first seen.
 	head    backup.Head
 	changed time.Time
-	// shared is true if the group uses format 2.
-	shared bool
 	// watchedSince is when this node last became able to judge the uploading node.
 	watchedSince time.Time
 	// snapshotsFailing is when the head's node began to report failed snapshots.
@@ -145,16 +143,9 @@ func (g *group) setHead(h backup.Head) {
 	if h.Index < g.head.Index {
 		g.scanned = 0
 	}
-	g.head, g.shared = h, g.shared || h.Serial > 0
+	g.head = h
 	g.forgetFutureRequests()
 	g.work = slices.DeleteFunc(g.work, func(w work) bool { return w.index <= h.Index })
-}
-
-func (g *group) interval() time.Duration {
-	if g.shared {
-		return g.Interval
-	}
-	return min(g.Interval, unsharedInterval)
 }
 
 func (g *group) owns() bool { return g.rank >= 0 && g.head.Node == g.Node }
@@ -177,8 +168,8 @@ func (g *group) overdue(r request) bool {
 		return g.waited(g.changed, 0)
 	case g.head.Failing == stepSnapshot && g.waited(g.snapshotsFailing, snapshotTakeover):
 		return true
-	case !g.shared, g.head.Waiting && g.head.Failing == "":
-		return g.waited(g.changed, g.interval())
+	case g.head.Waiting && g.head.Failing == "":
+		return g.waited(g.changed, g.Interval)
 	case len(g.work) > 0 && g.waited(g.work[0].seen, g.Interval):
 		return true
 	case g.requested(r):
@@ -190,7 +181,7 @@ func (g *group) overdue(r request) bool {
 
 // requested reports whether `backup now` is waiting for the group.
 func (g *group) requested(r request) bool {
-	return snapshotMS(g.head) < r.atMS || g.shared && g.head.CheckedMS < r.atMS
+	return snapshotMS(g.head) < r.atMS || g.head.CheckedMS < r.atMS
 }
 
 // hasNews reports whether a background task has a result that someone may be waiting for.

@@ -55,8 +55,6 @@ type cluster struct {
 	placed [][]string
 	logs   []*raft.InmemStore
 	log    *raft.InmemStore
-	// held keeps the nodes on format 1.
-	held   atomic.Bool
 	keys   atomic.Pointer[backup.Keys]
 	gaps   atomic.Int64
 	voters map[string]*voter
@@ -151,8 +149,8 @@ func (c *cluster) start(name string, dir objectstore.Dir) {
 	v.service = Service{Voter: true, Shipper: New(Config{
 		Node: name, Writer: w, Retention: c.retention, Groups: c.groups, Keys: c, Metrics: c, Now: c.now, AwaitTime: c.awaitTime, Log: slog.New(slog.DiscardHandler),
 		VotersOf: func(id uint32) []string { return c.placed[id] }, RegionOf: func(node string) string { return node[:1] },
-		Activated: func() bool { return !c.held.Load() }, Interval: testInterval,
-		Suspect: func(_ context.Context, end backup.End) error { c.suspected.Store(end.Index); return nil },
+		Interval: testInterval,
+		Suspect:  func(_ context.Context, end backup.End) error { c.suspected.Store(end.Index); return nil },
 	})}
 	ctx, cancel := context.WithCancel(c.t.Context())
 	var running sync.WaitGroup

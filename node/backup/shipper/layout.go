@@ -65,7 +65,7 @@ func (u *uploader) checkShared(g *group) error {
 // the backup. It allows the change if the target is unavailable or the backup is split
 // already, because the change may be an urgent repair.
 func (s Service) CheckPlacement(ctx context.Context, before, after *placement.Placement) error {
-	if s.Shipper == nil || s.Shipper.upgrading() {
+	if s.Shipper == nil {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, layoutTimeout)
@@ -75,14 +75,6 @@ func (s Service) CheckPlacement(ctx context.Context, before, after *placement.Pl
 		return checkLayout(after, sharing)
 	}
 	return nil
-}
-
-// upgrading reports whether a shard is still in format 1. Voters of v0.3.0 do not announce themselves.
-func (s *Shipper) upgrading() bool {
-	return !s.cfg.Activated() && slices.ContainsFunc(s.cfg.Groups(), func(id uint32) bool {
-		head := s.group(id).status.Load().head
-		return id != backup.Registry && head.Node != "" && head.Serial == 0
-	})
 }
 
 // checkLayout assumes that each node outside sharing has a target of its own.

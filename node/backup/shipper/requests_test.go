@@ -1,6 +1,7 @@
 package shipper
 
 import (
+	"crypto/ed25519"
 	"fmt"
 	"testing"
 	"testing/synctest"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/edgereel/edgereel/internal/wait"
 	"github.com/edgereel/edgereel/node/backup"
+	"github.com/edgereel/edgereel/testkit/oldbackup"
 	"github.com/edgereel/edgereel/testkit/tier"
 )
 
@@ -171,17 +173,27 @@ func TestRestoreReadsEachBatchOnce(t *testing.T) {
 	})
 }
 
-func TestActivationContinuesTheBackup(t *testing.T) {
+func TestSeriesOfFormat1Continues(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := newCluster(t, time.Hour, beforeActivation)
+		c := newCluster(t, time.Hour)
 		c.playProtected(10)
-		r, before := c.open(), c.head()
-		if _, marked, err := r.OwnHead(t.Context(), 0); marked || err != nil || c.objects("test/"+r.ID+"/batches/") > 0 {
-			t.Fatalf("format 2 was used before the activation: %v", err)
+		for _, v := range c.voters {
+			v.stop()
 		}
-		c.held.Store(false)
+		r, before, key := c.open(), c.head(), ed25519.NewKeyFromSeed(make([]byte, 32))
+		_, err := c.voters["a"].service.Shipper.cfg.Writer.Unbatch(t.Context(), 0, before)
+		must(t, err)
+		before.Serial, before.Batched = 0, backup.Batched{}
+		oldbackup.PutHead(t, r.Series, key, 0, before)
+		c.remove("test/*/heads")
+		c.remove("test/*/batches")
+		must(t, c.restore(backup.Latest))
+
+		for _, name := range c.placed[0] {
+			c.start(name, c.dir)
+		}
 		c.playProtected(10)
-		must(t, c.voters["b"].service.Shipper.cfg.Writer.PutHead(t.Context(), 0, before)) // a late write
+		oldbackup.PutHead(t, r.Series, key, 0, before) // a late write
 		c.playProtected(4)
 		_, marked, err := r.OwnHead(t.Context(), 0)
 		if after := c.head(); !marked || after.Batched.First == 0 || snapshotMS(after) != snapshotMS(before) {

@@ -68,7 +68,7 @@ func (u *uploader) upload(ctx context.Context, groups []*group) {
 	})
 	sharedErr := u.uploadShared(ctx, r, updates)
 	stage(func(up *update) error {
-		if up.shared && sharedErr != nil {
+		if sharedErr != nil {
 			return sharedErr
 		}
 		return up.finish(ctx)
@@ -129,18 +129,16 @@ func (u *uploader) uploadKeys(ctx context.Context) error {
 	return nil
 }
 
-// uploadShared stores the batch and the heads of the groups that use format 2.
+// uploadShared stores the node's batch and heads.
 func (u *uploader) uploadShared(ctx context.Context, r round, updates []*update) error {
-	if !slices.ContainsFunc(updates, func(up *update) bool { return up.shared }) {
+	if len(updates) == 0 {
 		return nil
 	}
 	var parts []backup.Part
 	heads := backup.Heads{}
 	maps.Copy(heads, u.heads[u.Node]) // a group that failed keeps its head
 	for _, up := range updates {
-		if up.shared {
-			heads[up.id] = up.next
-		}
+		heads[up.id] = up.next
 		if up.part != nil {
 			parts = append(parts, *up.part)
 		}

@@ -8,9 +8,6 @@ import "time"
 const (
 	// grace is how long an upload may be late before the next voter takes over.
 	grace = 2 * time.Second
-	// unsharedInterval is the interval of format 1. Voters of v0.3.0 take over from a node
-	// that uploads less often.
-	unsharedInterval = 2 * time.Second
 
 	// A group's batched entries get an object of their own at every check, after
 	// batchedEntries of them, and after the node has written batchedCount batches or

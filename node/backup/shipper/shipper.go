@@ -78,10 +78,7 @@ type Config struct {
 	// VotersOf returns a group's voters in the placement.
 	VotersOf func(group uint32) []string
 	RegionOf func(node string) string
-	// Activated reports whether the node can no longer be rolled back to v0.3.0, and may
-	// therefore write format 2.
-	Activated func() bool
-	Keys      Keys
+	Keys     Keys
 	// Announcer, if not nil, is like Writer, but does not wait for the comparison with the backup.
 	Announcer *backup.Writer
 	// Suspect receives the end of a backup that the local replica does not continue. It returns an

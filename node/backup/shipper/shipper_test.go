@@ -15,18 +15,10 @@ import (
 	"github.com/edgereel/edgereel/storage/objectstore"
 )
 
-// withCluster runs a test in both formats.
 func withCluster(t *testing.T, retention time.Duration, test func(*testing.T, *cluster)) {
 	t.Helper()
-	t.Run("format 1", func(t *testing.T) {
-		synctest.Test(t, func(t *testing.T) { test(t, newCluster(t, retention, beforeActivation)) })
-	})
-	t.Run("format 2", func(t *testing.T) {
-		synctest.Test(t, func(t *testing.T) { test(t, newCluster(t, retention)) })
-	})
+	synctest.Test(t, func(t *testing.T) { test(t, newCluster(t, retention)) })
 }
-
-func beforeActivation(c *cluster) { c.held.Store(true) }
 
 func TestFailover(t *testing.T) {
 	for name, fault := range map[string]func(*voter){

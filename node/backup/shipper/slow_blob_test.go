@@ -46,9 +46,7 @@ func TestShipper_RestorePointWaitsForAnApprovedTable(t *testing.T) {
 		if st := c.status("a"); chain.End.Index > before || st.GetRestorePointMs() > approvedMS || st.GetHistoryComplete() {
 			t.Errorf("the backup ends at %+v without the table; status %v", chain.End, st)
 		}
-		if !c.held.Load() {
-			c.wantUploader("a") // another voter would upload the table a second time
-		}
+		c.wantUploader("a") // another voter would upload the table a second time
 		c.play(16)
 		c.playProtected(4)
 	})

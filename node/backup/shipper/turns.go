@@ -30,12 +30,11 @@ type uploader struct {
 // step runs once a tick.
 func (u *uploader) step(ctx context.Context) {
 	u.began = time.Now()
-	activated := u.Activated()
 	u.groups, u.freshNodes, u.freshGroups = nil, map[string]bool{}, false
 	for _, id := range u.Groups() {
 		g := u.shipper.group(id)
 		g.look(ctx)
-		g.shared, u.groups = g.shared || activated, append(u.groups, g)
+		u.groups = append(u.groups, g)
 	}
 	if u.readErr == nil || u.elapsed(u.allRead, u.requestEvery()) {
 		u.readErr = u.takeTurn(ctx)
@@ -88,10 +87,10 @@ func (u *uploader) takeTurn(ctx context.Context) error {
 // observe makes the periodic reads.
 func (u *uploader) observe(ctx context.Context) (err error) {
 	asked := u.shipper.asked.Swap(false)
-	switch unshared := slices.ContainsFunc(u.groups, func(g *group) bool { return !g.shared }); {
+	switch {
 	case asked || u.readErr != nil || u.elapsed(u.allRead, u.idleEvery()):
 		err = u.readAll(ctx)
-	case u.elapsed(u.uploadersRead, u.requestEvery()) && (unshared || slices.ContainsFunc(u.groups, isStarting)):
+	case u.elapsed(u.uploadersRead, u.requestEvery()) && slices.ContainsFunc(u.groups, isStarting):
 		err, u.uploadersRead = u.readUploaders(ctx, u.groups), time.Now()
 	}
 	if err == nil && (asked || slices.ContainsFunc(u.groups, (*group).owns) && u.elapsed(u.requestRead, u.requestEvery())) {
@@ -118,12 +117,12 @@ func (u *uploader) turns() []*group {
 func (u *uploader) isDue(g *group) bool {
 	switch {
 	case !g.owns() || g.err != nil:
-		return u.elapsed(g.tried, min(g.interval(), u.requestEvery()))
+		return u.elapsed(g.tried, u.requestEvery())
 	case g.hasNews(u.request):
 		return true
-	case !g.shared || len(g.work) > 0 || g.head.Waiting || g.requested(u.request) || !u.elapsed(u.worked, 2*u.Interval):
+	case len(g.work) > 0 || g.head.Waiting || g.requested(u.request) || !u.elapsed(u.worked, 2*u.Interval):
 		// One more round follows the last work, so that a time just after it can be restored.
-		return u.elapsed(u.uploaded, g.interval())
+		return u.elapsed(u.uploaded, u.Interval)
 	default:
 		return u.elapsed(u.uploaded, u.idleEvery())
 	}

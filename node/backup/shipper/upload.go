@@ -54,27 +54,20 @@ func (up *update) prepare(ctx context.Context, source Source) error {
 	next.Node, next.Keys, next.Position = up.Node, up.keys.Name, up.at
 	next.EntryDigest, _ = backup.EntryDigest(source.Entry, up.at.Index)
 	next.SentBytes = up.Writer.SentBytes(up.id)
-	if up.shared {
-		next.Serial, next.Rank = next.Serial+1, up.rank
-	}
+	next.Serial, next.Rank = next.Serial+1, up.rank
 	return nil
 }
 
 // finish runs after the node's batch and heads are stored.
 func (up *update) finish(ctx context.Context) error {
-	if !up.shared {
-		if err := up.Writer.PutHead(ctx, up.id, up.next); err != nil {
-			return fmt.Errorf("upload the head: %w", err)
-		}
-	}
 	if up.head.Node != "" && up.next.Since != up.head.Since {
 		up.Metrics.BackupGap(up.id)
 		up.Log.Warn("entries were compacted before they were backed up; the backup continues from a new snapshot", "group", up.id,
 			"gap_from", time.UnixMilli(up.head.RestorePointMS).UTC(), "gap_to", time.UnixMilli(up.at.RestorePointMS).UTC())
 	}
 	up.setHead(up.next)
-	// For a while, a late write of another node can replace the marker with a head.
-	if !up.shared || !up.marked.IsZero() && up.elapsed(up.marked, up.keysEvery()) {
+	// For a while, a late write of v0.8.0, which starts a new group in format 1, can replace the marker with a head.
+	if !up.marked.IsZero() && up.elapsed(up.marked, up.keysEvery()) {
 		return nil
 	}
 	if err := up.Writer.EnsureMarker(ctx, up.id); err != nil {
@@ -113,7 +106,7 @@ func (up *update) addEntries(ctx context.Context, source Source) error {
 func (up *update) mayBatch() bool {
 	first, from := up.next.Batched.First, up.batchedFrom
 	switch {
-	case !up.shared || up.marked.IsZero() || snapshotMS(up.next) != snapshotMS(up.head):
+	case up.marked.IsZero() || snapshotMS(up.next) != snapshotMS(up.head):
 		return false
 	case first == 0:
 		return true

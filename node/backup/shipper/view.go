@@ -51,9 +51,9 @@ func (v *view) readUploaders(ctx context.Context, groups []*group) error {
 		if g.head.Serial > 0 {
 			nodes = append(nodes, g.head.Node)
 		}
-		if g.shared && g.owns() && g.head.Failing == "" {
+		if g.owns() && g.head.Failing == "" {
 			nodes = append(nodes, g.voters[:g.rank]...)
-		} else if g.shared && g.owns() {
+		} else if g.owns() {
 			nodes = append(nodes, g.voters...)
 		}
 	}
@@ -97,7 +97,6 @@ func (v *view) readOwnHead(ctx context.Context, g *group, anyMarked *atomic.Bool
 	}
 	switch h, marked, err := v.Writer.OwnHead(ctx, g.id); {
 	case marked:
-		g.shared = true
 		anyMarked.Store(true)
 	case err == nil || backup.IsDamage(err):
 		g.setHead(h)

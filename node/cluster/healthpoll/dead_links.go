@@ -40,7 +40,7 @@ func (s *Service) trackLinks(before linkState, p *poll) linkState {
 			continue
 		}
 		misses := slices.DeleteFunc(slices.Clone(before.misses[name]), func(at time.Time) bool { return p.began.Sub(at) > missIntervals*s.Interval })
-		if other := p.peers[name]; !other.responded && !other.older {
+		if !p.peers[name].responded {
 			misses, links.outages[name] = append(misses, p.began), cmp.Or(before.outages[name], p.began)
 			flaps := len(misses) >= flappingMisses && confirmed(misses[flappingMisses-1])
 			// A congested link also loses polls, and a new leader would only restart its transfers.
@@ -84,7 +84,7 @@ func (s *Service) LinkedFor(name string) time.Duration {
 	if ms := s.lastPoll().peers[name].LinkedMS; ms > 0 {
 		return time.Duration(ms) * time.Millisecond
 	}
-	return math.MaxInt64 // it does not say
+	return math.MaxInt64 // it has not reported yet
 }
 
 // BetterConnected returns those of the given voters that should lead a group instead of this node:

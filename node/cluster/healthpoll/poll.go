@@ -63,18 +63,10 @@ type poll struct {
 type peer struct {
 	// report is the last one that arrived, perhaps in an earlier poll.
 	report
-	// responded is true if it arrived in this poll. older is true if the voter runs v0.4.0 or older.
-	responded, older bool
-	// known is true if either has ever been true.
-	known bool
+	// responded is true if it arrived in this poll, and known if one has ever arrived.
+	responded, known bool
 	// clockOffset is the least by which the voter's clock differs from this node's.
 	clockOffset time.Duration
-}
-
-// afterFailure returns what is still known about a voter after a call to it has failed.
-func (p peer) afterFailure(err error) peer {
-	older := meshcall.OlderBuild(err)
-	return peer{report: p.report, older: older, known: p.known || older}
 }
 
 func (s *Service) lastPoll() *poll {
@@ -110,7 +102,7 @@ func (s *Service) poll(ctx context.Context, before *poll) *poll {
 		calls.Go(func() {
 			var err error
 			if results[i], err = s.ask(ctx, name); err != nil {
-				results[i] = before.peers[name].afterFailure(err)
+				results[i] = peer{report: before.peers[name].report, known: before.peers[name].known}
 			}
 		})
 	}

@@ -29,7 +29,7 @@ type report struct {
 	Draining bool     `json:"draining,omitempty"`
 	NowMS    int64    `json:"now_ms"`
 	// DeadLinks lists the voters that only others reach. LinkedMS is how long it has been empty, but
-	// at least 1. Releases up to v0.6.0 send neither.
+	// at least 1.
 	DeadLinks []string `json:"dead_links,omitempty"`
 	LinkedMS  int64    `json:"linked_ms,omitempty"`
 }

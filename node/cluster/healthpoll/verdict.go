@@ -11,8 +11,7 @@ import (
 	"github.com/edgereel/edgereel/node/shards/health"
 )
 
-// Verdict judges a group in which this node votes. Only the leader's verdict is published. It is
-// nil if a voter runs v0.4.0 or older, because such a voter sends no reports.
+// Verdict judges a group in which this node votes. Only the leader's verdict is published.
 func (s *Service) Verdict(group uint32, voters []string) *edgereelv1.GroupHealth {
 	p := s.lastPoll()
 	own := peer{report: s.report(p, sample{group: s.state(group)}), responded: true}
@@ -22,8 +21,6 @@ func (s *Service) Verdict(group uint32, voters []string) *edgereelv1.GroupHealth
 		switch {
 		case name == s.Roster.Config.Node:
 			heard = own
-		case heard.older:
-			return nil
 		case time.Since(p.began) > validIntervals*s.Interval:
 			heard = peer{}
 		}

@@ -100,10 +100,9 @@ type meta struct {
 	Draining bool     `json:"d,omitempty"`
 	Short    bool     `json:"f,omitempty"`
 	Leaving  bool     `json:"x,omitempty"`
-	// WithholdsDraws is always set, if it fits.
+	// WithholdsDraws is set if it fits, because v0.8.0 reads it.
 	WithholdsDraws bool `json:"w,omitempty"`
-	// LeadsBitmap and KeepsBitmap replace the lists if those do not fit. v0.2.0 reads
-	// only the lists.
+	// LeadsBitmap and KeepsBitmap replace the lists if those do not fit.
 	LeadsBitmap []byte `json:"sb,omitempty"`
 	KeepsBitmap []byte `json:"kb,omitempty"`
 }

@@ -1,7 +1,6 @@
 package membership
 
 import (
-	"bytes"
 	"reflect"
 	"strings"
 	"testing"
@@ -21,9 +20,6 @@ func TestMeta_HoldsEveryShardBesideLongAddresses(t *testing.T) {
 		}
 		if got, err := decodeMeta(b); err != nil || !reflect.DeepEqual(got, m) {
 			t.Fatalf("%d shards: decoded %+v, %v", id, got, err)
-		}
-		if id == 3 && !bytes.Contains(b, []byte(`"s":[1,2,3],"k":[1,2,3]`)) {
-			t.Errorf("v0.2.0 cannot read the shards in %s", b)
 		}
 	}
 }

@@ -3,12 +3,9 @@ package meshcall
 
 import (
 	"context"
-	"errors"
 	"fmt"
 
 	"google.golang.org/protobuf/proto"
-
-	"github.com/edgereel/edgereel/transport"
 )
 
 // MaxBytes limits a request and a response.
@@ -33,11 +30,4 @@ func Ask(ctx context.Context, mesh Mesh, node, method string, req, reply proto.M
 		return fmt.Errorf("read the response to %s: %w", method, err)
 	}
 	return nil
-}
-
-// OlderBuild reports whether a call failed because the remote node does not implement
-// the method.
-func OlderBuild(err error) bool {
-	failed, ok := errors.AsType[*transport.CallError](err)
-	return ok && failed.Code == transport.CodeNoHandler
 }

@@ -70,9 +70,8 @@ var sameVoter = func() map[string]bool {
 	return paths
 }()
 
-// Call has a voter serve a public call, and passes each response message to send. It
-// returns false if the voter runs a release without relayed calls.
-func (r *Relay) Call(ctx context.Context, head *edgereelv1.Forwarded, request proto.Message, send func(any) error) (served bool, err error) {
+// Call has a voter serve a public call, and passes each response message to send.
+func (r *Relay) Call(ctx context.Context, head *edgereelv1.Forwarded, request proto.Message, send func(any) error) error {
 	voters := r.Voters()
 	if sameVoter[head.GetProcedure()] {
 		slices.Sort(voters)
@@ -81,7 +80,7 @@ func (r *Relay) Call(ctx context.Context, head *edgereelv1.Forwarded, request pr
 }
 
 // callAny tries voters in order. It returns refusal if none responds.
-func (r *Relay) callAny(ctx context.Context, voters []string, refusal error, head *edgereelv1.Forwarded, request proto.Message, send func(any) error) (served bool, err error) {
+func (r *Relay) callAny(ctx context.Context, voters []string, refusal error, head *edgereelv1.Forwarded, request proto.Message, send func(any) error) error {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	method, begun := methodOf(head.GetProcedure()), false
@@ -101,19 +100,17 @@ func (r *Relay) callAny(ctx context.Context, voters []string, refusal error, hea
 		err := attempt(ctx, voter, head, request, deliver)
 		failed, _ := errors.AsType[*transport.CallError](err)
 		switch {
-		case meshcall.OlderBuild(err):
-			return false, nil
 		case meshcall.Answered(err):
 			if code := api.DetailOf(err).GetCode(); begun || code != "not_here" && code != "unavailable" {
-				return true, err
+				return err
 			}
 			refusal = err
 		case begun || api.AccessOf(request) != api.Reads && (failed == nil || !failed.NotExecuted()):
 			r.Log.DebugContext(ctx, "a relayed call is unresolved", "peer", voter, "error", err)
-			return true, api.Refuse("unresolved", "voter %s did not respond", voter)
+			return api.Refuse("unresolved", "voter %s did not respond", voter)
 		}
 	}
-	return true, refusal
+	return refusal
 }
 
 func (r *Relay) callUnary(ctx context.Context, voter string, head *edgereelv1.Forwarded, request proto.Message, deliver func([]byte) error) error {

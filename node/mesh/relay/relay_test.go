@@ -30,8 +30,6 @@ func (m *faultyMesh) Call(ctx context.Context, node, method string, body []byte)
 	switch node {
 	case "down", "silent":
 		return nil, &transport.CallError{Sent: node == "silent", Err: errors.New("no response")}
-	case "old":
-		return nil, &transport.CallError{Sent: true, Answered: true, Code: transport.CodeNoHandler}
 	}
 	return (&Relay{Mesh: m}).Serve(ctx, "edge", body, func(_ context.Context, head *edgereelv1.Forwarded, _ proto.Message, send func(any) error) error {
 		response := newMessage(methodOf(head.GetProcedure()).Output())
@@ -60,7 +58,6 @@ func TestCall_TriesAnotherVoterOnlyIfThatIsSafe(t *testing.T) {
 		{change, "down starting up", "down starting up", "", 1},
 		{change, "silent up", "silent", "unresolved", 0},
 		{change, "down", "down", "unreachable", 0},
-		{change, "old up", "old", "", 0},
 		{read, "silent up", "silent up", "", 1},
 		{push, "up-2 up-1", "up-1", "", 2},
 		{push, "failing up", "failing", "unavailable", 1},
@@ -69,12 +66,12 @@ func TestCall_TriesAnotherVoterOnlyIfThatIsSafe(t *testing.T) {
 		mesh.edge = &Relay{
 			Mesh: mesh, Voters: func() []string { return strings.Fields(c.voters) }, NewID: func() (string, error) { return "id", nil }, Log: slog.New(slog.DiscardHandler),
 		}
-		served, err := mesh.edge.Call(t.Context(), &edgereelv1.Forwarded{Procedure: c.path}, NewRequest(c.path), func(any) error {
+		err := mesh.edge.Call(t.Context(), &edgereelv1.Forwarded{Procedure: c.path}, NewRequest(c.path), func(any) error {
 			messages++
 			return nil
 		})
-		if served == (c.asked == "old") || api.DetailOf(err).GetCode() != c.code || messages != c.messages || !slices.Equal(mesh.asked, strings.Fields(c.asked)) {
-			t.Errorf("%+v: served %t by %q with %d messages: %v", c, served, mesh.asked, messages, err)
+		if api.DetailOf(err).GetCode() != c.code || messages != c.messages || !slices.Equal(mesh.asked, strings.Fields(c.asked)) {
+			t.Errorf("%+v: served by %q with %d messages: %v", c, mesh.asked, messages, err)
 		}
 	}
 }

@@ -22,7 +22,7 @@ func (e *NoReplicaError) Unwrap() error {
 	return api.Refuse("unknown_shard", "this node has no replica of shard %d", e.Shard)
 }
 
-// CallReplica is like Call, but asks the voters of head.Shard. It also returns false if there
+// CallReplica is like Call, but asks the voters of head.Shard. It returns false if there
 // is no such shard.
 func (r *Relay) CallReplica(ctx context.Context, head *edgereelv1.Forwarded, request proto.Message, send func(any) error) (served bool, err error) {
 	voters, exists := r.Holders(head.GetShard())
@@ -34,5 +34,5 @@ func (r *Relay) CallReplica(ctx context.Context, head *edgereelv1.Forwarded, req
 			return true, err
 		}
 	}
-	return r.callAny(ctx, voters, api.Refuse("unreachable", "this node reaches no voter of shard %d", head.GetShard()), head, request, send)
+	return true, r.callAny(ctx, voters, api.Refuse("unreachable", "this node reaches no voter of shard %d", head.GetShard()), head, request, send)
 }

@@ -18,16 +18,14 @@ type Way int
 
 // The possible values of Peer.To and Peer.From.
 const (
-	Unknown Way = iota
-	Open
+	Open Way = iota + 1
 	Closed
 )
 
 // Peer is the result of probing another node.
 type Peer struct {
 	Node string
-	// To is the reachability from this host to the node, and From is the reverse. From
-	// is Unknown only if the node runs a release that lacks Method.
+	// To is the reachability from this host to the node, and From is the reverse.
 	To, From Way
 	// ClockAhead is how far the node's clock is ahead of ours, accurate to half of
 	// RoundTrip.
@@ -176,17 +174,13 @@ func (l *look) call(ctx context.Context, node string) Peer {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	_, err := ask(ctx, l.calls, node, Method, l.now)
-	from := Open
-	if refusal(err) == transport.CodeNoHandler {
-		from, err = Unknown, nil
-	}
 	var c clock
 	if err == nil {
 		c, err = readClock(ctx, l.calls, node, l.now)
 	}
 	switch {
 	case err == nil:
-		return Peer{Node: node, To: Open, From: from, ClockAhead: c.ahead, RoundTrip: c.took}
+		return Peer{Node: node, To: Open, From: Open, ClockAhead: c.ahead, RoundTrip: c.took}
 	case refusal(err) != "":
 		return Peer{Node: node, To: Open, From: Closed, Err: err}
 	default:

@@ -27,8 +27,7 @@ const timeout = 3 * time.Second
 // Port is a TCP port of a node.
 type Port struct{ Node, Kind, Address string }
 
-// Of lists the ports of a node that has responded at apiAddress. A node up to v0.7.0 does not
-// report its browser port.
+// Of lists the ports of a node that has responded at apiAddress.
 func Of(apiAddress string, status *edgereelv1.StatusResponse) []Port {
 	all := []Port{{status.GetNode(), API, apiAddress}}
 	if u, err := url.Parse(status.GetBrowserUrl()); err == nil && u.Host != "" {

@@ -39,13 +39,6 @@ const (
 	spareModules   = 32
 )
 
-// Releases up to v0.6.0 miscompiled many modules on arm64, and did not begin the checksum file
-// with compiledMark. They ignore that line, and drop it after a rollback.
-const (
-	compiledMark     = "# the code for arm64 is from v0.7.0 or newer\n"
-	compiledForARM64 = "wazero-*-arm64-*"
-)
-
 // OpenCompileCache prepares dir. If that fails, it logs a warning and disables the cache.
 func OpenCompileCache(dir string, log *slog.Logger) CompileCache {
 	c := CompileCache{Dir: dir, log: log}
@@ -90,18 +83,6 @@ func (c CompileCache) prepare() error {
 		return err
 	}
 	return c.removeUnverified()
-}
-
-// removeMiscompiled removes the native code that an earlier release compiled for arm64.
-func (c CompileCache) removeMiscompiled() error {
-	if sums, _ := os.ReadFile(filepath.Join(c.Dir, compiledSums)); bytes.HasPrefix(sums, []byte(compiledMark)) {
-		return nil
-	}
-	names, err := fs.Glob(os.DirFS(c.Dir), compiledForARM64)
-	for _, name := range names {
-		err = errors.Join(err, os.RemoveAll(filepath.Join(c.Dir, name)))
-	}
-	return err
 }
 
 // removeUnverified removes files with a wrong or missing checksum. A file without a

@@ -75,7 +75,7 @@ func (k *Keeper) replicate(ctx context.Context, f wallet.KeyFile) (failed error)
 // send transfers a file only to a voter that cannot make it, for example because it lags.
 func (k *Keeper) send(ctx context.Context, voter string, f wallet.KeyFile) error {
 	made, err := k.call(ctx, voter, f, []byte(makeFile))
-	if err == nil && len(made) > 0 || err != nil && !k.cfg.Up(voter) { // a voter of v0.7.0 fails, and needs the content
+	if err == nil && len(made) > 0 || err != nil && !k.cfg.Up(voter) { // a running voter that has failed may still take the content
 		return err
 	}
 	content, err := k.cfg.Dir.Read(f)

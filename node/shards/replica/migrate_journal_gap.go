@@ -14,17 +14,24 @@ import (
 	"github.com/edgereel/edgereel/storage/journal"
 )
 
-// repairJournalGap repairs the effect of a bug in an earlier release, which could skip
-// log entries during shutdown and still journal the later ones. It truncates the
-// journal at the gap, so that replaying the Raft log writes the correct records. The
-// check is skipped if the previous process recorded that it does not have the bug.
-func (m *Manager) repairJournalGap(r *Replica, logs raft.LogStore, snapshots *storage.Snapshots) error {
+// gapMigrated is the value of a shard's mark once migrateJournalGap has run. Releases up to v0.8.0
+// store the number of each boot there instead.
+const gapMigrated = "done"
+
+// migrateJournalGap repairs the effect of a fault of v0.1.0, which could skip log entries during
+// shutdown and still journal the later ones. It truncates the journal at the gap, so that
+// replaying the Raft log writes the correct records. The mark is stored last, so an interrupted
+// migration is repeated.
+func (m *Manager) migrateJournalGap(r *Replica, logs raft.LogStore, snapshots *storage.Snapshots) error {
 	mark, boot := fmt.Sprintf("gapless/%08x", r.Shard), m.Store.Boot()
-	if before, _ := m.Store.Mark(mark); string(before) != fmt.Sprint(boot-1) {
+	switch before, _ := m.Store.Mark(mark); string(before) {
+	case gapMigrated:
+		return nil
+	case fmt.Sprint(boot - 1): // the previous process did not have the fault
+	default:
 		wrong, err := consensus.BehindGap(logs, snapshots, r.Journal)
 		if err != nil {
-			// The replica will hit the same error when it opens, and either recover or
-			// stop.
+			// The replica will hit the same error when it opens, and either recover or stop.
 			m.Log.Warn("could not verify the end of the journal against the Raft log; the journal is unchanged", "shard", r.Shard, "error", err)
 		}
 		if len(wrong) > 0 {
@@ -36,7 +43,7 @@ func (m *Manager) repairJournalGap(r *Replica, logs raft.LogStore, snapshots *st
 				"shard", r.Shard, "shard_seq", wrong[0].Seq, "records", len(wrong), "kept", kept)
 		}
 	}
-	return m.Store.SetMark(mark, fmt.Append(nil, boot))
+	return m.Store.SetMark(mark, []byte(gapMigrated))
 }
 
 // truncateJournal moves a journal's last records into a file.

@@ -74,7 +74,7 @@ func (m *Manager) openShard(cfg ShardConfig, st State) (_ *Replica, err error) {
 	}()
 	logs, snapshots, err := m.openRaftStorage(id)
 	if err == nil {
-		err = m.repairJournalGap(r, logs, snapshots)
+		err = m.migrateJournalGap(r, logs, snapshots)
 	}
 	if err == nil {
 		err = checkState(logs, snapshots)

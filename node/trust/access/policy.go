@@ -72,7 +72,7 @@ func (p *Policy) Allow(peer transport.Identity, name string) error {
 		return nil
 	}
 	p.warnings.Do(func() {
-		p.log.Warn("denied a mesh request: upgrade the peer if it is an edge of an earlier release, and revoke it if it may be compromised", "peer", peer.Node, "request", name)
+		p.log.Warn("denied a mesh request: revoke the peer if it may be compromised", "peer", peer.Node, "request", name)
 	})
 	return Forbidden(peer.Node, name)
 }

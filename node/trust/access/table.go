@@ -31,7 +31,6 @@ var table = map[string]Rule{
 	"browser-url":    Nodes,
 	"clock":          Nodes,
 	"digests":        Nodes, // a node reports only on itself, within a quota
-	"process":        Nodes,
 	"reach":          Nodes,
 	"registry-state": Nodes,
 

@@ -41,7 +41,7 @@ func NewClaims(req *edgereelv1.IssueTokenRequest, isBrand, isStudio bool) (token
 	return c, nil
 }
 
-// HasNarrowRole reports whether the roles include one that v0.3.0 does not know.
+// HasNarrowRole reports whether the roles include one other than operator, auditor, admin and studio.
 func HasNarrowRole(roles []string) bool {
 	return slices.ContainsFunc(roles, func(r string) bool {
 		return r != token.RoleOperator && r != token.RoleAuditor && r != token.RoleAdmin && r != token.RoleStudio

@@ -60,9 +60,8 @@ type Record struct {
 	// voters.
 	Voters map[string]bool `json:"voters,omitempty"`
 	// EdgesRestricted is set once an upgraded cluster no longer gives edges the rights of
-	// voters. That happens at RestrictEdgesAtMS at the latest.
-	EdgesRestricted   bool  `json:"edges_restricted,omitempty"`
-	RestrictEdgesAtMS int64 `json:"restrict_edges_at_ms,omitempty"`
+	// voters.
+	EdgesRestricted bool `json:"edges_restricted,omitempty"`
 	// Out are the nodes that were revoked or decommissioned, and have not joined again.
 	Out map[string]bool `json:"out"`
 	// Policies holds the access policy of each operator that has set one.
@@ -147,13 +146,6 @@ func decodeRecord(text []byte, cluster string, origin Origin) (*Record, error) {
 	if r.Version != recordVersion {
 		return nil, fmt.Errorf("the trust record has version %d, this build reads %d: upgrade the program", r.Version, recordVersion)
 	}
-	// If corruption raised Seq, this record would appear newer than the registry's.
-	// Every change logs an event with the record's new Seq, so comparing the two
-	// numbers detects such corruption without a checksum.
-	suspect := origin == FromUncheckedFile || origin == FromCache && r.Seq > 0
-	if suspect && (len(r.Log) == 0 || r.Log[len(r.Log)-1].Seq != r.Seq) {
-		return nil, ErrSequenceMismatch
-	}
 	r.MoveTo(cluster)
 	return r, nil
 }
@@ -171,7 +163,7 @@ func (r *Record) MoveTo(cluster string) {
 func (r *Record) Next() *Record {
 	return &Record{
 		Version: recordVersion, Seq: r.Seq + 1, RotatedSeq: r.RotatedSeq, Cluster: r.Cluster, Keys: slices.Clone(r.Keys), Log: slices.Clone(r.Log),
-		Policies: copied(r.Policies), Voters: copied(r.Voters), EdgesRestricted: r.EdgesRestricted, RestrictEdgesAtMS: r.RestrictEdgesAtMS,
+		Policies: copied(r.Policies), Voters: copied(r.Voters), EdgesRestricted: r.EdgesRestricted,
 		WriteOffs: slices.Clone(r.WriteOffs), Placeholders: slices.Clone(r.Placeholders), CheckpointKeys: slices.Clone(r.CheckpointKeys), Retention: r.Retention.clone(), Kept: r.Kept,
 		Rotations: copied(r.Rotations), Nodes: copied(r.Nodes), Holders: copied(r.Holders), Invitations: copied(r.Invitations), Renewed: copied(r.Renewed), Out: copied(r.Out),
 	}

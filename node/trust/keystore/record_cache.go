@@ -13,23 +13,18 @@ import (
 // recordFiles names the two files in which a node caches identical copies of the trust
 // record. The node needs the record's CAs and revocations before it can connect to its
 // peers and read the original in the registry. The second copy lets it start if one
-// file is corrupt. v0.2.0 uses only the first file.
+// file is corrupt.
 var recordFiles = []string{"record.json", "record.copy.json"}
 
 // ErrRecordCorrupt means that the node has cached a trust record and no copy of it is
 // readable. Until the node fetches the record again, it does not know what is revoked.
 var ErrRecordCorrupt = errors.New("the cached trust record is corrupt; copy trust/record.json from another node, or, unless the CA was rotated, start the node while another voter runs")
 
-// ErrSequenceMismatch means that a trust record's sequence number is corrupt. Such a
-// record can come from a local file or from a peer, because v0.2.0 does not detect
-// this corruption and sends the record to other nodes.
-var ErrSequenceMismatch = errors.New("the sequence number does not match the audit log")
-
 // Origin is where a node got a record from, ordered by reliability.
 type Origin int
 
 const (
-	// FromUncheckedFile is a file without a checksum, as v0.2.0 wrote it. The node
+	// FromUncheckedFile is a file without a checksum, or no file at all. The node
 	// uses such a record, but neither stores it again nor passes it on.
 	FromUncheckedFile Origin = iota
 	// FromCache is a file with a valid checksum, or another node.
@@ -48,7 +43,7 @@ const checksumPrefix = `{"checksum":"`
 
 // withChecksum returns a JSON object with a checksum inserted as its first field.
 // fields is the text of the original object after its opening brace, and is what the
-// checksum covers. v0.2.0 ignores the additional field.
+// checksum covers.
 func withChecksum(fields []byte) []byte {
 	return fmt.Appendf(nil, `%s%x",%s`, checksumPrefix, sha256.Sum256(fields), fields)
 }
@@ -93,12 +88,11 @@ func readRecordFile(path, cluster string) (*Record, error) {
 	if err != nil {
 		return nil, err
 	}
-	origin := FromUncheckedFile
-	if bytes.HasPrefix(text, []byte(checksumPrefix)) {
-		if _, fields, _ := bytes.Cut(text, []byte(",")); !bytes.Equal(text, withChecksum(fields)) {
-			return nil, errors.New("the checksum does not match")
-		}
-		origin = FromCache
+	if !bytes.HasPrefix(text, []byte(checksumPrefix)) {
+		return decodeUnchecked(text, cluster)
 	}
-	return decodeRecord(text, cluster, origin)
+	if _, fields, _ := bytes.Cut(text, []byte(",")); !bytes.Equal(text, withChecksum(fields)) {
+		return nil, errors.New("the checksum does not match")
+	}
+	return decodeRecord(text, cluster, FromCache)
 }

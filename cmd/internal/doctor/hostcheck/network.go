@@ -89,9 +89,6 @@ func peer(seen reach.Peer, p config.Peer, overTCP bool) finding.Finding {
 		f.Do = "fix time synchronisation on the host with the wrong clock: a voter that is 10s off cannot lead shards"
 	default:
 		f.State, f.Says = finding.Fine, fmt.Sprintf("reached in %s, both ways", round(seen.RoundTrip))
-		if seen.From == reach.Unknown {
-			f.Says = fmt.Sprintf("reached in %s; its release cannot report whether it reaches this host", round(seen.RoundTrip))
-		}
 		if !overTCP {
 			f.State, f.Says = finding.Warning, fmt.Sprintf("reached on UDP; %s does not respond on TCP", p.Public)
 			f.Do = "allow TCP through the firewall too: it is the fallback for players whose network blocks UDP"
