@@ -23,6 +23,8 @@ tests:
       - {series: 'edgereel_shard_voters{job="edgereel", instance="a", cluster="prod", node="a", shard="1"}', values: '3x240'}
       - {series: 'edgereel_shard_leads{job="edgereel", instance="a", cluster="prod", node="a", shard="1"}', values: '1x150 0x90'}
       - {series: 'edgereel_shard_leads{job="edgereel", instance="b", cluster="prod", node="b", shard="1"}', values: '0x150 1x90'}
+      - {series: 'edgereel_shard_failure_tolerance{job="edgereel", instance="a", cluster="prod", node="a", shard="1"}', values: '1x150 stale'}
+      - {series: 'edgereel_shard_failure_tolerance{job="edgereel", instance="b", cluster="prod", node="b", shard="1"}', values: '_x152 1x88'}
       - {series: 'edgereel_replica_differs{job="edgereel", instance="a", cluster="prod", node="a", shard="1"}', values: '0x240'}
       - {series: 'edgereel_steps_total{job="edgereel", instance="a", cluster="prod", node="a", game="comet-spins", mode="base"}', values: '0+3000x240'}
       - {series: 'edgereel_batch_operations_sum{job="edgereel", instance="a", cluster="prod", node="a", shard="1"}', values: '0+3000x240'}
