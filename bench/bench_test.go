@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 )
 
 // TestMain lets the test's program be the children it starts.
@@ -87,16 +86,6 @@ func TestReport_Ratios(t *testing.T) {
 	var out strings.Builder
 	if err := r.print(&out); err != nil || !strings.Contains(out.String(), "10.0 x") || !strings.Contains(out.String(), "postgres  no") {
 		t.Errorf("%v\n%s", err, out.String())
-	}
-}
-
-func TestMedianAndQuantile(t *testing.T) {
-	if median([]float64{4, 1, 3}) != 3 || median([]float64{4, 1, 3, 2}) != 2.5 || median(nil) != 0 {
-		t.Error("wrong median")
-	}
-	times := []time.Duration{1e6, 2e6, 3e6, 4e6}
-	if quantile(times, 50) != 2 || quantile(times, 99) != 4 {
-		t.Error("wrong rank")
 	}
 }
 

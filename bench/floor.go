@@ -37,18 +37,18 @@ func measureFloor(ctx context.Context, d time.Duration, dir string) (*Floor, err
 	if err != nil {
 		return nil, fmt.Errorf("measure syncs: %w", err)
 	}
-	f.SyncP50MS, f.SyncP99MS = quantile(syncs, 50), quantile(syncs, 99)
+	f.SyncP50MS, f.SyncP99MS = percentileMS(syncs, 50), percentileMS(syncs, 99)
 	datagrams, err := udpTimes(ctx, d)
 	if err != nil {
 		return nil, fmt.Errorf("measure datagrams: %w", err)
 	}
-	f.UDPP50US = 1e3 * quantile(datagrams, 50)
+	f.UDPP50US = 1e3 * percentileMS(datagrams, 50)
 	cpu := ownCPU()
 	calls, err := callTimes(ctx, d)
 	if err != nil {
 		return nil, fmt.Errorf("measure calls over QUIC: %w", err)
 	}
-	f.CallP50US, f.CallCPUUS = 1e3*quantile(calls, 50), float64((ownCPU()-cpu).Microseconds())/float64(len(calls))
+	f.CallP50US, f.CallCPUUS = 1e3*percentileMS(calls, 50), float64((ownCPU()-cpu).Microseconds())/float64(len(calls))
 	return f, nil
 }
 

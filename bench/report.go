@@ -10,6 +10,8 @@ import (
 	"strings"
 	"text/tabwriter"
 	"time"
+
+	"github.com/edgereel/edgereel/internal/stats"
 )
 
 // Report is the result of a comparison.
@@ -142,7 +144,7 @@ func ratio(a, b *Side) Ratio {
 		p50 = append(p50, a.Samples[i].P50MS/b.Samples[i].P50MS)
 		cpu = append(cpu, a.Samples[i].CPUUSPerOp/b.Samples[i].CPUUSPerOp)
 	}
-	x.Median, x.P50, x.CPUPerOp = median(x.OpsPerS), median(p50), median(cpu)
+	x.Median, x.P50, x.CPUPerOp = stats.Median(x.OpsPerS), stats.Median(p50), stats.Median(cpu)
 	return x
 }
 
@@ -152,18 +154,7 @@ func medianOf[T any](samples []T, of func(T) float64) float64 {
 	for _, x := range samples {
 		all = append(all, of(x))
 	}
-	return median(all)
-}
-
-func median(values []float64) float64 {
-	if len(values) == 0 {
-		return 0
-	}
-	sorted := slices.Sorted(slices.Values(values))
-	if n := len(sorted); n%2 == 0 {
-		return (sorted[n/2-1] + sorted[n/2]) / 2
-	}
-	return sorted[len(sorted)/2]
+	return stats.Median(all)
 }
 
 func (r *Report) print(out io.Writer) error {

@@ -9,6 +9,8 @@ import (
 	"sync/atomic"
 	"syscall"
 	"time"
+
+	"github.com/edgereel/edgereel/internal/stats"
 )
 
 // side is one system under test. The system is started before each measurement and
@@ -150,11 +152,11 @@ func sampled(ctx context.Context, o *options, servers func() (time.Duration, err
 	}
 	n := float64(len(times))
 	return Sample{
-		OpsPerS: n / took.Seconds(), P50MS: quantile(times, 50), P99MS: quantile(times, 99),
+		OpsPerS: n / took.Seconds(), P50MS: percentileMS(times, 50), P99MS: percentileMS(times, 99),
 		CPUUSPerOp: float64((u.server + u.client).Nanoseconds()) / 1e3 / n, ServerUSPerOp: float64(u.server.Nanoseconds()) / 1e3 / n,
 	}, nil
 }
 
-func quantile(sorted []time.Duration, percent int) float64 {
-	return float64(sorted[(len(sorted)*percent+99)/100-1].Nanoseconds()) / 1e6
+func percentileMS(sorted []time.Duration, percent int) float64 {
+	return float64(stats.Quantile(sorted, percent)) / float64(time.Millisecond)
 }

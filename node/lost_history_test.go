@@ -11,8 +11,8 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
-	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/node/recovery/rebuild"
 	"github.com/edgereel/edgereel/testkit/loopback"
 	"github.com/edgereel/edgereel/testkit/poll"
 	"github.com/edgereel/edgereel/testkit/tier"
@@ -160,7 +160,7 @@ func TestLostHistory_CostsOnlyItsRecords(t *testing.T) {
 		for _, n := range h.nodes {
 			must(t, n.Close())
 		}
-		_, _, err = node.Recover(h.configs[0], "test-2", 32)
+		_, err = rebuild.Recover(t.Context(), h.configs[0], "test-2", rebuild.RecoverOptions{SegmentRecords: 32})
 		must(t, err)
 		h.become("test-2")
 		h.start(0)

@@ -16,8 +16,8 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
-	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/node/recovery/rebuild"
 	"github.com/edgereel/edgereel/node/seeds"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/testkit/loopback"
@@ -74,7 +74,7 @@ func TestPlacement_IsKept(t *testing.T) {
 
 		before, err := os.ReadFile(file)
 		must(t, err)
-		_, _, err = node.Recover(l.cfg, "test-2", 0)
+		_, err = rebuild.Recover(t.Context(), l.cfg, "test-2", rebuild.RecoverOptions{})
 		must(t, err)
 		if after, err := os.ReadFile(file); err != nil || string(after) != string(before) {
 			t.Errorf("the recovered folder has %q, %v; the old one had %q", after, err, before)

@@ -13,7 +13,6 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
-	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/recovery/rebuild"
 	"github.com/edgereel/edgereel/node/trust/keystore"
@@ -34,11 +33,11 @@ func withCopiedData(t *testing.T, cfg config.Config) config.Config {
 }
 
 // checkRecoveryRefused expects an error that contains reason, and no leftover files.
-func checkRecoveryRefused(t *testing.T, cfg config.Config, opts node.RecoverOptions, reason string) {
+func checkRecoveryRefused(t *testing.T, cfg config.Config, opts rebuild.RecoverOptions, reason string) {
 	t.Helper()
 	before, err := filepath.Glob(filepath.Join(cfg.Data, "*"))
 	must(t, err)
-	if r, err := node.RecoverFrom(t.Context(), cfg, "test-2", opts); err == nil || r.Kept != "" || !strings.Contains(err.Error(), reason) {
+	if r, err := rebuild.Recover(t.Context(), cfg, "test-2", opts); err == nil || r.Kept != "" || !strings.Contains(err.Error(), reason) {
 		t.Fatalf("got %+v, %v; want an error with %q", r, err, reason)
 	}
 	if after, _ := filepath.Glob(filepath.Join(cfg.Data, "*")); !slices.Equal(before, after) {
@@ -50,7 +49,7 @@ func checkRecoveryRefused(t *testing.T, cfg config.Config, opts node.RecoverOpti
 func checkLostSegmentReported(t *testing.T, intact config.Config) {
 	t.Helper()
 	for _, tc := range []struct{ started, otherSurvivor bool }{{false, false}, {true, false}, {false, true}} {
-		cfg, opts := withCopiedData(t, intact), node.RecoverOptions{SegmentRecords: 32, AllowMissing: true}
+		cfg, opts := withCopiedData(t, intact), rebuild.RecoverOptions{SegmentRecords: 32, AllowMissing: true}
 		dir := filepath.Join(cfg.Data, "journal", "00000002")
 		if tc.otherSurvivor {
 			opts.From = []string{withCopiedData(t, intact).Data}
@@ -61,7 +60,7 @@ func checkLostSegmentReported(t *testing.T, intact config.Config) {
 			must(t, err)
 			must(t, journal.Close())
 		}
-		r, err := node.RecoverFrom(t.Context(), cfg, "test-2", opts)
+		r, err := rebuild.Recover(t.Context(), cfg, "test-2", opts)
 		must(t, err)
 		if reported := strings.Contains(fmt.Sprint(r.Missing), "sequences 1 to 32 of shard 2"); reported == tc.otherSurvivor || r.Groups[1].LostFromSeq <= max(32, r.Groups[1].ShardSeq) {
 			t.Errorf("%+v: recovered %+v", tc, r)
@@ -127,19 +126,19 @@ func TestRecover_TwoSurvivorsAndHotCopy(t *testing.T) {
 		dropLastEntries(t, cfg, 2, 40)
 		dropLastEntries(t, cfg, 3, 50)
 		dropLastEntries(t, other, 3, 50)
-		before, err := node.Remains(cfg, 32)
+		before, err := rebuild.Remains(cfg, rebuild.RecoverOptions{SegmentRecords: 32})
 		must(t, err)
 
 		// Only the other survivor has the game modules.
 		must(t, os.RemoveAll(filepath.Join(cfg.Data, "blobs")))
-		alone, err := node.RecoverFrom(t.Context(), withCopiedData(t, cfg), "test-2", node.RecoverOptions{SegmentRecords: 32})
+		alone, err := rebuild.Recover(t.Context(), withCopiedData(t, cfg), "test-2", rebuild.RecoverOptions{SegmentRecords: 32})
 		if err != nil || !slices.Contains(alone.Missing, "the module of comet-spins 1.0.0") {
 			t.Fatalf("a single survivor reports %q as missing: %v", alone.Missing, err)
 		}
 		withoutBlobs := withCopiedData(t, other)
 		must(t, os.RemoveAll(filepath.Join(withoutBlobs.Data, "blobs")))
-		checkRecoveryRefused(t, cfg, node.RecoverOptions{From: []string{withoutBlobs.Data}, SegmentRecords: 32}, "the module of comet-spins")
-		r, err := node.RecoverFrom(t.Context(), cfg, "test-2", node.RecoverOptions{From: []string{other.Data}, SegmentRecords: 32})
+		checkRecoveryRefused(t, cfg, rebuild.RecoverOptions{From: []string{withoutBlobs.Data}, SegmentRecords: 32}, "the module of comet-spins")
+		r, err := rebuild.Recover(t.Context(), cfg, "test-2", rebuild.RecoverOptions{From: []string{other.Data}, SegmentRecords: 32})
 		must(t, err)
 		if g := r.Groups; g[0].Node != cfg.Node || g[1].Node != other.Node || g[1].LostFromSeq <= g[1].ShardSeq || g[2].LostFromSeq > g[2].ShardSeq {
 			t.Errorf("recovered %+v", g)
@@ -161,7 +160,7 @@ func TestRecover_TwoSurvivorsAndHotCopy(t *testing.T) {
 			}
 		}
 		cfg.Data = r.Kept
-		if after, err := node.Remains(cfg, 32); err != nil || fmt.Sprint(after) != fmt.Sprint(before) {
+		if after, err := rebuild.Remains(cfg, rebuild.RecoverOptions{SegmentRecords: 32}); err != nil || fmt.Sprint(after) != fmt.Sprint(before) {
 			t.Errorf("the old data was %+v and is now %+v, %v", before, after, err)
 		}
 	})
@@ -177,31 +176,31 @@ func TestRecover_Interrupted(t *testing.T) {
 		crash, crashes := errors.New("crash"), 0
 		for ; ; crashes++ {
 			allowed := min(crashes, 1)
-			r, err := rebuild.Recover(t.Context(), l.cfg, "test-2", rebuild.RecoverOptions{}, func(from, to string) error {
+			r, err := rebuild.Recover(t.Context(), l.cfg, "test-2", rebuild.RecoverOptions{Rename: func(from, to string) error {
 				if allowed--; allowed < 0 {
 					return crash
 				}
 				return os.Rename(from, to)
-			})
+			}})
 			if err == nil {
 				if crashes < 8 || len(r.Groups) != 2 || r.Groups[0].LostFromSeq < 3 {
 					t.Fatalf("after %d crashes: %+v", crashes, r)
 				}
 				old, recovered := l.cfg, l.cfg
 				old.Data, recovered.Cluster = r.Kept, "test-2"
-				_, err := node.Remains(recovered, 0)
+				_, err := rebuild.Remains(recovered, rebuild.RecoverOptions{})
 				must(t, err)
-				_, _, err = node.Recover(old, "test-3", 0)
+				_, err = rebuild.Recover(t.Context(), old, "test-3", rebuild.RecoverOptions{})
 				must(t, err)
 				return
 			}
 			if !errors.Is(err, crash) || crashes > 50 {
 				t.Fatalf("after %d crashes: %v", crashes, err)
 			}
-			if _, _, err := l.start(t, l.cfg); !errors.Is(err, node.ErrRecoveryInterrupted) {
+			if _, _, err := l.start(t, l.cfg); !errors.Is(err, rebuild.ErrInterrupted) {
 				t.Fatalf("start after %d renames: %v", crashes, err)
 			}
-			if _, _, err := node.Recover(l.cfg, "other", 0); !errors.Is(err, node.ErrRecoveryInterrupted) {
+			if _, err := rebuild.Recover(t.Context(), l.cfg, "other", rebuild.RecoverOptions{}); !errors.Is(err, rebuild.ErrInterrupted) {
 				t.Fatalf("resumed under another ID: %v", err)
 			}
 		}
@@ -223,15 +222,15 @@ func TestRecover_RotatedKeyOfOtherSurvivor(t *testing.T) {
 		must(t, keys.UpdateRecord(text, keystore.FromRegistry))
 		must(t, keys.SaveRecord())
 
-		opts := node.RecoverOptions{From: []string{other.Data}}
+		opts := rebuild.RecoverOptions{From: []string{other.Data}}
 		checkRecoveryRefused(t, cfg, opts, "the seeds key "+id)
-		r, err := node.RecoverFrom(t.Context(), withCopiedData(t, cfg), "test-2", node.RecoverOptions{From: opts.From, AllowMissing: true})
+		r, err := rebuild.Recover(t.Context(), withCopiedData(t, cfg), "test-2", rebuild.RecoverOptions{From: opts.From, AllowMissing: true})
 		if err != nil || len(r.Missing) != 1 {
 			t.Errorf("with AllowMissing: %+v, %v", r, err)
 		}
 
 		must(t, keys.SaveSecret(secret))
-		_, err = node.RecoverFrom(t.Context(), cfg, "test-2", opts)
+		_, err = rebuild.Recover(t.Context(), cfg, "test-2", opts)
 		must(t, err)
 		cfg.Cluster = "test-2"
 		keys, err = keystore.Open(&cfg, time.Now, nil)
@@ -248,11 +247,11 @@ func TestRecover_UnusableSurvivor(t *testing.T) {
 	loopback.Simulate(t, func(t *testing.T) {
 		cfg := newLoner(t).cfg
 		for dir, reason := range map[string]string{t.TempDir(): "not a data directory", newLoner(t).cfg.Data: "another cluster"} {
-			checkRecoveryRefused(t, cfg, node.RecoverOptions{From: []string{dir}}, reason)
+			checkRecoveryRefused(t, cfg, rebuild.RecoverOptions{From: []string{dir}}, reason)
 		}
-		_, _, err := node.Recover(cfg, "never-started", 0)
+		_, err := rebuild.Recover(t.Context(), cfg, "never-started", rebuild.RecoverOptions{})
 		must(t, err)
 		cfg.Cluster = "never-started"
-		checkRecoveryRefused(t, cfg, node.RecoverOptions{}, "has never run")
+		checkRecoveryRefused(t, cfg, rebuild.RecoverOptions{}, "has never run")
 	})
 }

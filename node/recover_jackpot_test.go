@@ -7,8 +7,8 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/token"
-	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/node/recovery/rebuild"
 	"github.com/edgereel/edgereel/testkit/pools"
 	"github.com/edgereel/edgereel/testkit/tier"
 	"github.com/edgereel/edgereel/transport"
@@ -50,7 +50,7 @@ func (c *potCluster) playForRecovery() (registry, shard [3]config.Config) {
 // recoverAs starts the first node as a new cluster, and returns an administrator's token.
 func (c *potCluster) recoverAs(id string, cfg, other config.Config) string {
 	cfg.Shards[1].Voters = []string{cfg.Node}
-	_, err := node.RecoverFrom(c.Context(), cfg, id, node.RecoverOptions{From: []string{other.Data}, AllowMissing: true})
+	_, err := rebuild.Recover(c.Context(), cfg, id, rebuild.RecoverOptions{From: []string{other.Data}, AllowMissing: true})
 	must(c.T, err)
 	ca, err := transport.NewAuthority(transport.AuthorityConfig{Cluster: id, NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(24 * time.Hour)})
 	must(c.T, err)

@@ -15,9 +15,9 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
-	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/gateway"
+	"github.com/edgereel/edgereel/node/recovery/rebuild"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/testkit/loopback"
 	"github.com/edgereel/edgereel/testkit/poll"
@@ -118,10 +118,10 @@ func recoverLast(t *testing.T, damaged bool) {
 		rewrite(t, segments[0], func(b []byte) []byte { b[len(b)/2] ^= 1; return b })
 	}
 
-	if _, _, err := node.Recover(cfg, cluster1, 32); err == nil {
+	if _, err := rebuild.Recover(t.Context(), cfg, cluster1, rebuild.RecoverOptions{SegmentRecords: 32}); err == nil {
 		t.Error("a cluster is recovered under its own id")
 	}
-	remains, err := node.Remains(cfg, 32)
+	remains, err := rebuild.Remains(cfg, rebuild.RecoverOptions{SegmentRecords: 32})
 	must(t, err)
 	if len(remains) != 4 || remains[0].ShardSeq == 0 || remains[0].LastIndex == 0 || len(remains[0].Voters) != 3 || remains[0].Written.IsZero() || remains[3].Shard != 0 {
 		t.Errorf("remains %+v", remains)
@@ -130,7 +130,8 @@ func recoverLast(t *testing.T, damaged bool) {
 		checkLostSegmentReported(t, cfg)
 	}
 	dataDir, sealed := statFile(t, cfg.Data), statFile(t, segments[1])
-	taken, kept, err := node.Recover(cfg, "test-2", 32)
+	recovery, err := rebuild.Recover(t.Context(), cfg, "test-2", rebuild.RecoverOptions{SegmentRecords: 32})
+	taken, kept := recovery.Groups, recovery.Kept
 	must(t, err)
 	if !os.SameFile(dataDir, statFile(t, cfg.Data)) || filepath.Dir(kept) != cfg.Data {
 		t.Error("the data directory was replaced, which fails if it is a mount point")
@@ -145,7 +146,7 @@ func recoverLast(t *testing.T, damaged bool) {
 		t.Errorf("the old folder is not kept: %v", err)
 	}
 	// Under the old id the new folder is refused.
-	if _, err := node.Remains(cfg, 32); err == nil || !strings.Contains(err.Error(), "test-2") {
+	if _, err := rebuild.Remains(cfg, rebuild.RecoverOptions{SegmentRecords: 32}); err == nil || !strings.Contains(err.Error(), "test-2") {
 		t.Errorf("the new folder opens for the old cluster: %v", err)
 	}
 
@@ -198,7 +199,7 @@ func TestRemains_SnapshotWithoutLog(t *testing.T) {
 		must(t, log.DeleteRange(first, last))
 		must(t, store.Close())
 
-		remains, err := node.Remains(l.cfg, 0)
+		remains, err := rebuild.Remains(l.cfg, rebuild.RecoverOptions{})
 		must(t, err)
 		if len(remains) != 2 || remains[0].Shard != 1 || remains[0].LastIndex != last || remains[0].LastTerm != entry.Term || !slices.Equal(remains[0].Voters, []string{l.cfg.Node}) {
 			t.Errorf("remains %+v, the snapshot is of entry %d", remains, last)
@@ -208,9 +209,9 @@ func TestRemains_SnapshotWithoutLog(t *testing.T) {
 		must(t, os.RemoveAll(filepath.Join(l.cfg.Data, "snapshots", "00000001")))
 		for _, cluster := range []string{"", "test-2"} {
 			if cluster == "" {
-				_, err = node.Remains(l.cfg, 0)
+				_, err = rebuild.Remains(l.cfg, rebuild.RecoverOptions{})
 			} else {
-				_, _, err = node.Recover(l.cfg, cluster, 0)
+				_, err = rebuild.Recover(t.Context(), l.cfg, cluster, rebuild.RecoverOptions{})
 			}
 			if err == nil || !strings.Contains(err.Error(), "shard 1") {
 				t.Errorf("a shard without its state is passed over: %v", err)
@@ -224,17 +225,18 @@ func TestRecover_ShardIsNotHere(t *testing.T) {
 	loopback.Simulate(t, func(t *testing.T) {
 		l := newLoner(t)
 		l.cfg.Shards = append(l.cfg.Shards, config.Shard{ID: 2, Home: l.cfg.Region, Voters: []string{l.cfg.Node}})
-		remains, err := node.Remains(l.cfg, 0)
+		remains, err := rebuild.Remains(l.cfg, rebuild.RecoverOptions{})
 		must(t, err)
 		if len(remains) != 3 || remains[1].Shard != 2 || remains[1].LastIndex != 0 {
 			t.Errorf("remains %+v", remains)
 		}
-		if _, _, err := node.Recover(l.cfg, "test-2", 0); err == nil || !strings.Contains(err.Error(), "no data for shard 2") {
+		if _, err := rebuild.Recover(t.Context(), l.cfg, "test-2", rebuild.RecoverOptions{}); err == nil || !strings.Contains(err.Error(), "no data for shard 2") {
 			t.Errorf("recovered without shard 2: %v", err)
 		}
 		// Where the person says so, the others are taken over.
 		l.cfg.Shards = l.cfg.Shards[:1]
-		taken, _, err := node.Recover(l.cfg, "test-2", 0)
+		recovery, err := rebuild.Recover(t.Context(), l.cfg, "test-2", rebuild.RecoverOptions{})
+		taken := recovery.Groups
 		must(t, err)
 		if len(taken) != 2 {
 			t.Errorf("taken %+v", taken)

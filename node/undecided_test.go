@@ -14,6 +14,8 @@ import (
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/node/recovery/rebuild"
+	"github.com/edgereel/edgereel/node/recovery/repair"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/testkit/loopback"
 	"github.com/edgereel/edgereel/testkit/poll"
@@ -110,10 +112,10 @@ func TestKeepCopy(t *testing.T) {
 		}
 
 		must(t, c.nodes[bentLeader].Close())
-		if _, err := node.KeepCopy(c.configs[bentLeader], 1, false); err == nil {
+		if _, err := repair.KeepCopy(c.configs[bentLeader], 1, false); err == nil {
 			t.Error("a copy is kept that is not stopped")
 		}
-		_, err := node.KeepCopy(c.configs[bentLeader], bentShard, false)
+		_, err := repair.KeepCopy(c.configs[bentLeader], bentShard, false)
 		must(t, err)
 		c.start(bentLeader)
 		if got := deposit("as-committed").GetBalanceMinor(); got != want {
@@ -243,15 +245,15 @@ func TestRecover_Outvoted(t *testing.T) {
 			must(t, n.Close())
 		}
 		cfg := c.configs[bentNode]
-		if _, _, err := node.Recover(cfg, "next", 32); err == nil || !strings.Contains(err.Error(), "--shard 2 --outvoted") {
+		if _, err := rebuild.Recover(t.Context(), cfg, "next", rebuild.RecoverOptions{SegmentRecords: 32}); err == nil || !strings.Contains(err.Error(), "--shard 2 --outvoted") {
 			t.Fatalf("recover says %v", err)
 		}
-		if _, err := node.KeepCopy(cfg, bentShard, false); err == nil {
+		if _, err := repair.KeepCopy(cfg, bentShard, false); err == nil {
 			t.Fatal("it is kept without the flag")
 		}
-		_, err := node.KeepCopy(cfg, bentShard, true)
+		_, err := repair.KeepCopy(cfg, bentShard, true)
 		must(t, err)
-		_, _, err = node.Recover(cfg, "next", 32)
+		_, err = rebuild.Recover(t.Context(), cfg, "next", rebuild.RecoverOptions{SegmentRecords: 32})
 		must(t, err)
 	})
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/edgereel/edgereel/audit/history"
 	"github.com/edgereel/edgereel/internal/wait"
+	"github.com/edgereel/edgereel/node/shards/placement"
 )
 
 // awaitVoters waits for the voters to catch up, and records those that do not. The nodes that
@@ -62,17 +63,10 @@ func awaitCatchUp(ctx context.Context, within time.Duration, nodes []string, pol
 func unreported(shards []uint32, groups []group) string {
 	for _, id := range append([]uint32{registryGroup}, shards...) {
 		if !slices.ContainsFunc(groups, func(g group) bool { return g.shard == id && len(g.voters) > 0 }) {
-			return groupName(id)
+			return placement.GroupName(id)
 		}
 	}
 	return ""
-}
-
-func groupName(id uint32) string {
-	if id == registryGroup {
-		return "the registry"
-	}
-	return fmt.Sprint("shard ", id)
 }
 
 // voterProblems describes the first few replicas of a node that have not caught up.
@@ -80,7 +74,7 @@ func voterProblems(node string, groups []group, goalSeq map[uint32]uint64) strin
 	const shown = 3
 	var problems []string
 	for _, g := range groups {
-		name := groupName(g.shard)
+		name := placement.GroupName(g.shard)
 		switch s := g.replicas[node]; {
 		case !slices.Contains(g.voters, node):
 		case s == nil:

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"time"
@@ -107,8 +108,8 @@ func (c *Cluster) planRestore(ctx context.Context, via healthyVoter, area int, s
 	cfg := restore.Config{
 		ReaderConfig: backup.ReaderConfig{Store: store, Cluster: clusterName, Identities: []age.Identity{c.backup.key}},
 		Target:       at, Area: continents.Areas[area], Segments: 1, Wait: new(time.Second),
+		AtMS: backup.Latest, Now: time.Now, Rand: rand.Reader,
 	}
-	restore.Prepare(&cfg)
 	job, err := restore.OpenArea(ctx, cfg, via, from...)
 	return job, done, err
 }

@@ -9,8 +9,8 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/internal/wait"
-	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/node/recovery/rebuild"
 	"github.com/edgereel/edgereel/node/trust/keystore"
 	"github.com/edgereel/edgereel/node/trust/provision"
 	"github.com/edgereel/edgereel/storage/memfs"
@@ -51,7 +51,7 @@ func (w *areaWorld) joinEdge(region string) *Member {
 	w.must(err)
 	invited, err := reach.Node(w.members[0].Name, invitation.GetToken())
 	w.must(err)
-	host := keystore.Host{Folder: provision.Folder(w.cfg.Dir).Node(m.Name), Cluster: clusterName, Node: m.Name, LastIndex: node.LastIndex}
+	host := keystore.Host{Folder: provision.Folder(w.cfg.Dir).Node(m.Name), Cluster: clusterName, Node: m.Name, LastIndex: rebuild.LastIndex}
 	_, err = host.Join(func(req *edgereelv1.JoinRequest) (*edgereelv1.JoinResponse, error) { return invited.Join(w.ctx, req) })
 	w.must(err)
 	m.config, err = config.LoadWith(host.Config(), nil)

@@ -13,8 +13,8 @@ import (
 	"github.com/edgereel/edgereel/chaos/internal/scale"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/internal/wait"
-	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/node/recovery/rebuild"
 	"github.com/edgereel/edgereel/node/trust/keystore"
 	"github.com/edgereel/edgereel/node/trust/provision"
 	"github.com/edgereel/edgereel/storage/memfs"
@@ -104,7 +104,7 @@ func (c *Cluster) addVoter(ctx context.Context, admin scale.Admin, region string
 		Name: fmt.Sprintf("%s-%d", region, c.added+1), Region: region, logs: memfs.New(),
 		crashes: rand.New(rand.NewPCG(c.cfg.Seed, uint64(200+c.added))), //nolint:gosec // not security-sensitive
 	}
-	host := keystore.Host{Folder: provision.Folder(c.cfg.Dir).Node(m.Name), Cluster: clusterName, Node: m.Name, LastIndex: node.LastIndex}
+	host := keystore.Host{Folder: provision.Folder(c.cfg.Dir).Node(m.Name), Cluster: clusterName, Node: m.Name, LastIndex: rebuild.LastIndex}
 	return admin.Join(ctx, host, region, netip.AddrPortFrom(c.addHost(m.Name, region), meshPort).String(), func() (err error) {
 		if m.config, err = config.LoadWith(host.Config(), nil); err != nil {
 			return err

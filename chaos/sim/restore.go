@@ -2,6 +2,7 @@ package sim
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"os"
@@ -119,8 +120,8 @@ func (b *backupDir) restore(ctx context.Context, p provision.Plan, dir string) (
 	cfg := restore.Config{
 		ReaderConfig: backup.ReaderConfig{Store: store, Cluster: clusterName, Identities: []age.Identity{b.key}},
 		Target:       config.Target{URL: b.path}, AllowMissing: true, Role: lineage.Takeover, Wait: new(time.Duration),
+		AtMS: backup.Latest, Now: time.Now, Rand: rand.Reader,
 	}
-	restore.Prepare(&cfg)
 	job, err := restore.Open(ctx, cfg)
 	if err != nil {
 		return p, err

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/stats"
 	"github.com/edgereel/edgereel/internal/wait"
 )
 
@@ -144,7 +145,7 @@ func (c *Cluster) measure(ctx context.Context, cfg *ConsensusConfig, seats []*be
 	}
 	report.Seconds, report.Operations = took.Seconds(), uint64(len(times))
 	report.OpsPerS = float64(report.Operations) / took.Seconds()
-	report.P50MS, report.P99MS = Milliseconds(Quantile(times, 50)), Milliseconds(Quantile(times, 99))
+	report.P50MS, report.P99MS = Milliseconds(stats.Quantile(times, 50)), Milliseconds(stats.Quantile(times, 99))
 	report.CPUUSPerOp = float64(cpu.Nanoseconds()) / 1e3 / float64(report.Operations)
 	report.FsyncsPerS = float64(after-syncs) / took.Seconds()
 	return nil

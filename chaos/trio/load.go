@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/consensus"
-	"github.com/edgereel/edgereel/internal/stats"
 	"github.com/edgereel/edgereel/internal/wait"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -224,12 +223,6 @@ func (s *benchClient) play(ctx context.Context, p *phase, now func() time.Time) 
 		s.began = ended
 	}
 	return nil
-}
-
-// Quantile returns the nearest-rank percentile of a sorted slice, or 0 if the slice is
-// empty.
-func Quantile(sorted []time.Duration, percent int) time.Duration {
-	return stats.Quantile(sorted, percent)
 }
 
 func sortedTimes(seats []*benchClient) []time.Duration {

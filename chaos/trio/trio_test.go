@@ -160,16 +160,6 @@ func TestConsensus_RefusesNonsense(t *testing.T) {
 	}
 }
 
-func TestQuantile(t *testing.T) {
-	var times []time.Duration
-	for i := range 100 {
-		times = append(times, time.Duration(i+1))
-	}
-	if Quantile(times, 50) != 50 || Quantile(times, 99) != 99 || Quantile(times[:1], 99) != 1 || Quantile(nil, 50) != 0 {
-		t.Error("wrong rank")
-	}
-}
-
 func TestWallets_Smoke(t *testing.T) {
 	tier.CI(t)
 	loopback.Simulate(t, func(t *testing.T) {

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/stats"
 	"github.com/edgereel/edgereel/internal/wait"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -303,10 +304,6 @@ func longestPause(ctx context.Context, now func() time.Time, number func() uint6
 	}
 }
 
-func middle(times []time.Duration) float64 {
-	return Milliseconds(sorted(times)[len(times)/2])
-}
-
 // restart restarts a follower and returns how many milliseconds it took to catch up.
 func (c *Cluster) restart(ctx context.Context, cfg *WalletsConfig) (float64, error) {
 	cfg.Progress("restarting a node")
@@ -349,3 +346,5 @@ func (c *Cluster) verifyWorkload(ctx context.Context, w *workload) error {
 	}
 	return c.verify(ctx, seats)
 }
+
+func middle(times []time.Duration) float64 { return Milliseconds(stats.Quantile(sorted(times), 50)) }

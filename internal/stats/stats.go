@@ -1,7 +1,10 @@
-// Package stats holds the statistics that the chaos packages share.
+// Package stats computes medians and percentiles.
 package stats
 
-import "cmp"
+import (
+	"cmp"
+	"slices"
+)
 
 // Quantile returns the nearest-rank percentile of a sorted slice, or zero if the slice
 // is empty. The percentage must be positive.
@@ -11,4 +14,13 @@ func Quantile[T cmp.Ordered](sorted []T, percent int) T {
 		return zero
 	}
 	return sorted[min((len(sorted)*percent+99)/100, len(sorted))-1]
+}
+
+// Median returns the median of the values, or 0 if there are none.
+func Median(values []float64) float64 {
+	if len(values) == 0 {
+		return 0
+	}
+	v := slices.Sorted(slices.Values(values))
+	return (v[(len(v)-1)/2] + v[len(v)/2]) / 2
 }

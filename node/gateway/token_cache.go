@@ -7,37 +7,27 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/token"
+	"github.com/edgereel/edgereel/internal/recent"
 )
 
-// cachedTokens limits each of a tokenCache's two maps. Together they take about 50 MB.
-const cachedTokens = 1 << 16
-
 // tokenCache remembers the claims of authentic tokens, so that a voter checks a token's
-// signature once instead of for every forwarded spin. When recent is full, it replaces
-// older, which evicts the tokens that were not used in the meantime. mu guards both.
+// signature once instead of for every forwarded spin. It takes at most about 50 MB.
 type tokenCache struct {
-	mu            sync.Mutex
-	recent, older map[[sha256.Size]byte]*token.Claims
+	mu     sync.Mutex
+	claims recent.Map[[sha256.Size]byte, *token.Claims]
 }
 
 func (c *tokenCache) get(digest [sha256.Size]byte) *token.Claims {
 	c.mu.Lock()
-	recent, older := c.recent[digest], c.older[digest]
-	c.mu.Unlock()
-	if recent == nil && older != nil {
-		c.put(digest, older)
-		return older
-	}
-	return recent
+	defer c.mu.Unlock()
+	claims, _ := c.claims.Use(digest)
+	return claims
 }
 
 func (c *tokenCache) put(digest [sha256.Size]byte, claims *token.Claims) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.recent == nil || len(c.recent) >= cachedTokens {
-		c.recent, c.older = map[[sha256.Size]byte]*token.Claims{}, c.recent
-	}
-	c.recent[digest] = claims
+	c.claims.Put(digest, claims)
 }
 
 // callerBehindEdge verifies the token that an edge has passed on. Only the signature

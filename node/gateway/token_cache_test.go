@@ -7,6 +7,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/token"
+	"github.com/edgereel/edgereel/internal/recent"
 )
 
 // acceptingKeys accepts every token, and counts how often it verifies each.
@@ -24,7 +25,7 @@ func (k acceptingKeys) Verify(text string) (token.Claims, error) {
 func TestTokenCache_IsBoundedAndKeepsTokensInUse(t *testing.T) {
 	keys := acceptingKeys{verified: map[string]int{}}
 	g := &Gateway{cfg: Config{Keys: keys, Now: time.Now}}
-	for i := range 2*cachedTokens + 1000 {
+	for i := range 2*recent.GenerationSize + 1000 {
 		text := strconv.Itoa(i)
 		if i%1000 == 0 {
 			text = "in use"
@@ -36,7 +37,7 @@ func TestTokenCache_IsBoundedAndKeepsTokensInUse(t *testing.T) {
 	if n := keys.verified["in use"]; n != 1 {
 		t.Errorf("a token in use was verified %d times", n)
 	}
-	if n := len(g.tokens.recent) + len(g.tokens.older); n > 2*cachedTokens {
+	if n := g.tokens.claims.Len(); n > 2*recent.GenerationSize {
 		t.Errorf("%d tokens are cached", n)
 	}
 }

@@ -27,7 +27,7 @@ func TestCommands_FindVotersThatTheClusterFileLacks(t *testing.T) {
 	}
 
 	wantOutput(t, h.ok(h.runAt("eu-2", "cluster", "decommission", "ap-1", "--dry-run")), "ap-1 would leave shard 12; its voters are ")
-	wantOutput(t, h.ok(h.runAt("eu-2", "cluster", "decommission", "ap-1")), "ap-1 left shard 1;", "ap-1 left shard 12;", "ap-1 left the release registry")
+	wantOutput(t, h.ok(h.runAt("eu-2", "cluster", "decommission", "ap-1")), "ap-1 left shard 1;", "ap-1 left shard 12;", "ap-1 left the registry")
 
 	// The vacant votes go to the third region, and not to a second voter in eu.
 	h.refused(h.runAt("eu-2", "cluster", "join", "--config", h.path("eu-2", "node.yaml")), "no shard lacks a voter in region eu")

@@ -71,7 +71,7 @@ func (c *Client) checkJoiner(path string, cfg *config.Config) error {
 	down := v.Member(node).GetState() != "alive" || slices.ContainsFunc(c.Nodes, func(n Node) bool { return n.Name == node && n.Err != nil })
 	if votes := v.groupsOf(node); len(votes) > 0 && down {
 		return fmt.Errorf("%s still votes (%s) but is down: start it with its existing data, or run `edgereel cluster decommission %s` first",
-			node, GroupName(votes[0]), node)
+			node, placement.GroupName(votes[0]), node)
 	}
 	return nil
 }
@@ -122,7 +122,7 @@ func (c *Client) Join(ctx context.Context, j *Join) (joined []Group, _ error) {
 	for _, shard := range j.Groups {
 		now, err := c.changer().Add(ctx, shard, j.Node, j.replaces)
 		if err != nil {
-			return nil, fmt.Errorf("add %s as a voter to %s: %w", j.Node, GroupName(shard), err)
+			return nil, fmt.Errorf("add %s as a voter to %s: %w", j.Node, placement.GroupName(shard), err)
 		}
 		joined = append(joined, Group{shard, now})
 	}

@@ -11,6 +11,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/internal/stall"
+	"github.com/edgereel/edgereel/node/shards/placement"
 	"github.com/edgereel/edgereel/node/shards/voters"
 )
 
@@ -28,14 +29,6 @@ const FindMovedShards = "if shards have moved, update the cluster file with `edg
 type Group struct {
 	Shard  uint32
 	Voters []string
-}
-
-// GroupName names a shard, or the release registry for the ID 0.
-func GroupName(shard uint32) string {
-	if shard == voters.Registry {
-		return "the release registry"
-	}
-	return fmt.Sprintf("shard %d", shard)
 }
 
 // PlanDecommission returns the groups in which a node votes, with the voters that would remain.
@@ -63,7 +56,7 @@ func (c *Client) Decommission(ctx context.Context, node string) (left []Group, _
 	for _, group := range plan {
 		remaining, err := c.changer().Remove(ctx, group.Shard, node)
 		if err != nil {
-			return nil, fmt.Errorf("remove %s from %s: %w", node, GroupName(group.Shard), err)
+			return nil, fmt.Errorf("remove %s from %s: %w", node, placement.GroupName(group.Shard), err)
 		}
 		left = append(left, Group{group.Shard, remaining})
 	}
@@ -104,7 +97,7 @@ func (c *Client) expelFromOthers(ctx context.Context, node string) {
 			err = c.changer().RemoveNonVoter(ctx, group.GetShard(), node)
 		}
 		if err != nil {
-			c.Tell("could not ask %s whether %s is a non-voting member: %v", GroupName(group.GetShard()), node, err)
+			c.Tell("could not ask %s whether %s is a non-voting member: %v", placement.GroupName(group.GetShard()), node, err)
 		}
 	}
 }
@@ -117,7 +110,7 @@ func (c *Client) Drain(ctx context.Context, node string) error {
 	var led []string
 	for _, group := range c.View().groups() {
 		if group.GetLeader() == node {
-			led = append(led, GroupName(group.GetShard()))
+			led = append(led, placement.GroupName(group.GetShard()))
 		}
 	}
 	switch {
@@ -183,9 +176,9 @@ func (v voterCalls) AddVoter(ctx context.Context, req *edgereelv1.AddVoterReques
 		stall.Progress(ctx)
 	}
 	if sizeBytes > 0 {
-		v.c.Tell("%s: %s has received %d%% of a snapshot of %.1f MB", GroupName(req.GetShard()), req.GetNode(), 100*(sizeBytes-remainingBytes)/sizeBytes, float64(sizeBytes)/1e6)
+		v.c.Tell("%s: %s has received %d%% of a snapshot of %.1f MB", placement.GroupName(req.GetShard()), req.GetNode(), 100*(sizeBytes-remainingBytes)/sizeBytes, float64(sizeBytes)/1e6)
 	} else if err == nil && !res.GetVoter() {
-		v.c.Tell("%s: %s has replicated %d of %d entries", GroupName(req.GetShard()), req.GetNode(), res.GetAckedIndex(), res.GetLastIndex())
+		v.c.Tell("%s: %s has replicated %d of %d entries", placement.GroupName(req.GetShard()), req.GetNode(), res.GetAckedIndex(), res.GetLastIndex())
 	}
 	return res, err
 }

@@ -86,7 +86,7 @@ func TestDrain_SaysWhatItWaitsFor(t *testing.T) {
 		want string
 	}{
 		{"a", false, "waiting for a to transfer leadership of shard 2\n"},
-		{"b", false, "waiting for b to transfer leadership of shard 1, shard 3, the release registry\n"},
+		{"b", false, "waiting for b to transfer leadership of shard 1, shard 3, the registry\n"},
 		{"c", false, "waiting for c to stop accepting new players; it is not known to lead any group\n"},
 		{"b", true, "waiting for b to transfer leadership; no node has reported which groups it leads\n"},
 	} {

@@ -24,6 +24,7 @@ import (
 	"github.com/edgereel/edgereel/node/backup"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/gateway"
+	"github.com/edgereel/edgereel/node/recovery/rebuild"
 	"github.com/edgereel/edgereel/node/trust/keystore"
 	"github.com/edgereel/edgereel/node/trust/provision"
 	"github.com/edgereel/edgereel/storage"
@@ -240,7 +241,7 @@ func (c *cluster) join(name, replaces string) {
 		Invitation: &edgereelv1.Invitation{Node: name, Region: name[:2], Role: "voter", Address: c.address(name), Replaces: replaces},
 		TtlSeconds: 600, Empty: replaces == "", Person: "sre",
 	})
-	host := keystore.Host{Folder: c.path(name), Cluster: "prod", Node: name, LastIndex: node.LastIndex}
+	host := keystore.Host{Folder: c.path(name), Cluster: "prod", Node: name, LastIndex: rebuild.LastIndex}
 	patience.NoError(c.T, "join "+name, func() error {
 		_, err := host.Join(func(req *edgereelv1.JoinRequest) (*edgereelv1.JoinResponse, error) {
 			return c.as(invited.GetToken()).Join(c.Context(), req)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/chaos/trio"
+	"github.com/edgereel/edgereel/internal/stats"
 	"github.com/edgereel/edgereel/internal/wait"
 )
 
@@ -179,8 +180,8 @@ func (r *AnalyticsReport) measureCost(ctx context.Context, c *followed, cfg Anal
 		return nil
 	}
 	r.Cost = &AnalyticsCost{
-		Pairs: len(all), USPerRound: Median(costs[true]), BaselineUSPerRound: Median(costs[false]),
-		Ratio: Median(all), MinRatio: slices.Min(all), MaxRatio: slices.Max(all),
+		Pairs: len(all), USPerRound: stats.Median(costs[true]), BaselineUSPerRound: stats.Median(costs[false]),
+		Ratio: stats.Median(all), MinRatio: slices.Min(all), MaxRatio: slices.Max(all),
 	}
 	return nil
 }
@@ -209,6 +210,6 @@ func (r *AnalyticsReport) measureVisibility(ctx context.Context, c *followed, sa
 		}
 		delays = append(delays, trio.Milliseconds(time.Since(acknowledged)))
 	}
-	r.Visibility = &AnalyticsVisibility{Samples: samples, MedianMS: Median(delays), MaxMS: slices.Max(delays)}
+	r.Visibility = &AnalyticsVisibility{Samples: samples, MedianMS: stats.Median(delays), MaxMS: slices.Max(delays)}
 	return nil
 }

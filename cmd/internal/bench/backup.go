@@ -12,6 +12,7 @@ import (
 	"filippo.io/age"
 
 	"github.com/edgereel/edgereel/chaos/trio"
+	"github.com/edgereel/edgereel/internal/stats"
 	"github.com/edgereel/edgereel/node/config"
 )
 
@@ -140,9 +141,9 @@ func (s *BackupSize) compare(ctx context.Context, cfg BackupConfig, clusters [2]
 		}
 	}
 	all := ratios(rates[0], rates[1])
-	s.OpsPerS, s.BaselineOpsPerS = Median(rates[0]), Median(rates[1])
-	s.Ratio, s.MinRatio, s.MaxRatio = Median(all), slices.Min(all), slices.Max(all)
-	s.CPUUSPerOp, s.BaselineCPUUSPerOp, s.CPURatio = Median(cpu[0]), Median(cpu[1]), Median(ratios(cpu[0], cpu[1]))
+	s.OpsPerS, s.BaselineOpsPerS = stats.Median(rates[0]), stats.Median(rates[1])
+	s.Ratio, s.MinRatio, s.MaxRatio = stats.Median(all), slices.Min(all), slices.Max(all)
+	s.CPUUSPerOp, s.BaselineCPUUSPerOp, s.CPURatio = stats.Median(cpu[0]), stats.Median(cpu[1]), stats.Median(ratios(cpu[0], cpu[1]))
 	for _, c := range clusters {
 		n, err := c.Verify(ctx)
 		if err != nil {

@@ -11,6 +11,7 @@ import (
 	"github.com/edgereel/edgereel/cmd/internal/cputime"
 	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/gamelogic/testdata/published"
+	"github.com/edgereel/edgereel/internal/stats"
 	"github.com/edgereel/edgereel/sdk"
 )
 
@@ -91,7 +92,7 @@ func goal(most float64) *float64 { return &most }
 // argument is the length of the reported unit, for example 1000 for microseconds.
 func (b *suite) per(name, subject string, s *side, unit string, nanoseconds float64, most *float64) {
 	b.figures = append(b.figures, func() Figure {
-		return judge(Figure{Name: name, Subject: subject, Value: Median(s.times) / nanoseconds, Unit: unit, Goal: most})
+		return judge(Figure{Name: name, Subject: subject, Value: stats.Median(s.times) / nanoseconds, Unit: unit, Goal: most})
 	})
 }
 
@@ -210,11 +211,11 @@ func (b *suite) simulations() error {
 		}
 		s := b.add(&side{name: "simulation of " + game.name, run: simulated(b.resources.ctx, m), fixed: 1 << 18})
 		b.figures = append(b.figures, func() Figure {
-			return judge(Figure{Name: "rounds per CPU second", Subject: game.name, Value: 1e9 / Median(s.times), Unit: "1/s", Goal: game.least, AtLeast: true})
+			return judge(Figure{Name: "rounds per CPU second", Subject: game.name, Value: 1e9 / stats.Median(s.times), Unit: "1/s", Goal: game.least, AtLeast: true})
 		})
 		if game.least != nil {
 			b.figures = append(b.figures, func() Figure {
-				return judge(Figure{Name: "1e8 rounds on two cores", Subject: game.name, Value: manyRounds * Median(s.times) / 1e9 / twoCores, Unit: "s", Goal: goal(30)})
+				return judge(Figure{Name: "1e8 rounds on two cores", Subject: game.name, Value: manyRounds * stats.Median(s.times) / 1e9 / twoCores, Unit: "s", Goal: goal(30)})
 			})
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
 	"github.com/edgereel/edgereel/cmd/internal/cputime"
+	"github.com/edgereel/edgereel/internal/stats"
 	"github.com/edgereel/edgereel/internal/wait"
 )
 
@@ -75,7 +76,7 @@ func Capacity(ctx context.Context, cfg CapacityConfig) (*CapacityReport, error) 
 				r.Three, r.Six = append(r.Three, small), append(r.Six, large)
 				ratios = append(ratios, large.BusiestCPUUS/small.BusiestCPUUS)
 			}
-			r.BusiestRatio = Median(ratios)
+			r.BusiestRatio = stats.Median(ratios)
 			return nil
 		})
 	})

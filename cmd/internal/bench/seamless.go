@@ -11,6 +11,7 @@ import (
 	"github.com/edgereel/edgereel/audit/load"
 	"github.com/edgereel/edgereel/chaos/testcasino"
 	"github.com/edgereel/edgereel/chaos/trio"
+	"github.com/edgereel/edgereel/internal/stats"
 	"github.com/edgereel/edgereel/internal/wait"
 )
 
@@ -170,7 +171,7 @@ func (cfg SeamlessConfig) measureCPU(ctx context.Context, b *twoBrands, r *Seaml
 			ratios = append(ratios, seamlessUS/transferUS)
 		}
 	}
-	r.CPU.Ratio = Median(ratios)
+	r.CPU.Ratio = stats.Median(ratios)
 	return nil
 }
 

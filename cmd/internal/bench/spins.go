@@ -11,6 +11,7 @@ import (
 	"github.com/edgereel/edgereel/chaos/trio"
 	"github.com/edgereel/edgereel/cmd/internal/cputime"
 	"github.com/edgereel/edgereel/cmd/internal/dev"
+	"github.com/edgereel/edgereel/internal/stats"
 	"github.com/edgereel/edgereel/internal/wait"
 )
 
@@ -117,5 +118,5 @@ func (r *SpinsReport) count(records []history.Record, fromNS, toNS int64) {
 
 // rankMS returns the nearest-rank percentile of the sorted durations, in milliseconds.
 func rankMS(sorted []time.Duration, percent int) float64 {
-	return trio.Milliseconds(trio.Quantile(sorted, percent))
+	return trio.Milliseconds(stats.Quantile(sorted, percent))
 }

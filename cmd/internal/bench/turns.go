@@ -5,8 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"runtime"
-	"slices"
 	"time"
+
+	"github.com/edgereel/edgereel/internal/stats"
 )
 
 // batchTime is about how long a workload runs before the benchmark switches to the
@@ -88,15 +89,6 @@ func takeTurns(ctx context.Context, sides []*side, now clock, until time.Time) (
 	return turns, nil
 }
 
-// Median returns the median of the values, or 0 if there are none.
-func Median(values []float64) float64 {
-	if len(values) == 0 {
-		return 0
-	}
-	v := slices.Sorted(slices.Values(values))
-	return (v[(len(v)-1)/2] + v[len(v)/2]) / 2
-}
-
 // over returns how many times slower this workload is than the baseline workload. The
 // result is the median of s.times[i] / base.times[i].
 func (s *side) over(base *side) float64 {
@@ -104,5 +96,5 @@ func (s *side) over(base *side) float64 {
 	for i := range ratios {
 		ratios[i] = s.times[i] / base.times[i]
 	}
-	return Median(ratios)
+	return stats.Median(ratios)
 }

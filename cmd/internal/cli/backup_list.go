@@ -11,6 +11,7 @@ import (
 
 	"github.com/edgereel/edgereel/node/backup"
 	"github.com/edgereel/edgereel/node/backup/lineage"
+	"github.com/edgereel/edgereel/node/shards/placement"
 	"github.com/edgereel/edgereel/storage/objectstore"
 )
 
@@ -157,7 +158,7 @@ func (r backupListReport) print(out io.Writer) error {
 				g.Windows = []backup.Window{{}}
 			}
 			for _, w := range g.Windows {
-				fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", backupGroupName(g.Group), backupTime(w.FromMS), backupTime(w.ToMS), historyState(g.HistoryComplete))
+				fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", placement.GroupName(g.Group), backupTime(w.FromMS), backupTime(w.ToMS), historyState(g.HistoryComplete))
 			}
 		}
 		for _, problem := range b.Problems {

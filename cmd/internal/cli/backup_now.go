@@ -15,6 +15,7 @@ import (
 	"github.com/edgereel/edgereel/cmd/internal/admin"
 	"github.com/edgereel/edgereel/internal/stall"
 	"github.com/edgereel/edgereel/internal/wait"
+	"github.com/edgereel/edgereel/node/shards/placement"
 )
 
 const backupPoll = 250 * time.Millisecond
@@ -107,9 +108,9 @@ func pendingBackups(res *edgereelv1.GetBackupResponse, requestedMS int64) string
 	var pending []string
 	for _, g := range res.GetGroups() {
 		if g.GetSnapshotMs() < requestedMS {
-			pending = append(pending, withNote(backupGroupName(g.GetGroup()), g.GetLastError()))
+			pending = append(pending, withNote(placement.GroupName(g.GetGroup()), g.GetLastError()))
 		} else if !g.GetHistoryComplete() {
-			pending = append(pending, withNote("the history of "+backupGroupName(g.GetGroup()), g.GetLastError()))
+			pending = append(pending, withNote("the history of "+placement.GroupName(g.GetGroup()), g.GetLastError()))
 		}
 	}
 	return strings.Join(pending, ", ")

@@ -16,7 +16,7 @@ func TestBackupNow_WaitsForSnapshotsAndHistory(t *testing.T) {
 		{Group: 1, SnapshotMs: 10, HistoryComplete: true},
 		{Group: 2, SnapshotMs: 11},
 	}}, 10)
-	if want := "registry (access denied), the history of shard 2"; got != want {
+	if want := "the registry (access denied), the history of shard 2"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

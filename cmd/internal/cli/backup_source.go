@@ -2,7 +2,9 @@ package cli
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
+	"time"
 
 	"github.com/edgereel/edgereel/node/backup"
 	"github.com/edgereel/edgereel/node/backup/restore"
@@ -13,8 +15,7 @@ func (f targetFlags) openSource(ctx context.Context, identityFile string) (cfg r
 	if cfg, err = f.connect(); err != nil {
 		return cfg, err
 	}
-	restore.Prepare(&cfg)
-	cfg.Signer = f.Signer
+	cfg.AtMS, cfg.Signer, cfg.Now, cfg.Rand = backup.Latest, f.Signer, time.Now, rand.Reader
 	if identityFile != "" {
 		cfg.Identities, err = backup.ReadIdentities(identityFile)
 	}

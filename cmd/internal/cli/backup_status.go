@@ -15,6 +15,7 @@ import (
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/cmd/internal/admin"
 	"github.com/edgereel/edgereel/node/backup"
+	"github.com/edgereel/edgereel/node/shards/placement"
 )
 
 // backupStatus is `edgereel backup status`.
@@ -116,7 +117,7 @@ func (r backupStatusReport) write(out io.Writer, asJSON bool) error {
 	}
 	fmt.Fprintln(table, "\nGROUP\tNODE\tRESTORE POINT\tSNAPSHOT\tHISTORY")
 	for _, g := range r.Groups {
-		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\n", backupGroupName(g.Group), cmp.Or(g.Node, "none"), backupTime(g.RestorePointMS), backupTime(g.SnapshotMS), historyState(g.HistoryComplete))
+		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\n", placement.GroupName(g.Group), cmp.Or(g.Node, "none"), backupTime(g.RestorePointMS), backupTime(g.SnapshotMS), historyState(g.HistoryComplete))
 	}
 	failing := map[string][]uint32{}
 	for _, g := range r.Groups {
@@ -129,13 +130,6 @@ func (r backupStatusReport) write(out io.Writer, asJSON bool) error {
 	}
 	printDependsOn(table, r.DependsOn)
 	return table.Flush()
-}
-
-func backupGroupName(group uint32) string {
-	if group == 0 {
-		return "registry"
-	}
-	return fmt.Sprintf("shard %d", group)
 }
 
 func backupTime(ms int64) string {

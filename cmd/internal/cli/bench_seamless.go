@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/edgereel/edgereel/cmd/internal/bench"
+	"github.com/edgereel/edgereel/internal/stats"
 )
 
 // minSeamlessSeconds lets a call to a hung wallet time out.
@@ -62,7 +63,7 @@ func (b *benchSeamless) Run(ctx context.Context, std *streams) error {
 	l, h := r.Latency, r.Hung
 	rows := []string{
 		fmt.Sprintf("%.0f ms\tmedian spin\t%.2f ms\t%.2f ms\t%.2f x (wallet + 2 transfer spins)", l.WalletMS, l.TransferP50MS, l.SeamlessP50MS, l.Ratio),
-		fmt.Sprintf("instant\tnodes' CPU per round\t%.0f us\t%.0f us\t%.2f x", bench.Median(r.CPU.TransferUS), bench.Median(r.CPU.SeamlessUS), r.CPU.Ratio),
+		fmt.Sprintf("instant\tnodes' CPU per round\t%.0f us\t%.0f us\t%.2f x", stats.Median(r.CPU.TransferUS), stats.Median(r.CPU.SeamlessUS), r.CPU.Ratio),
 		fmt.Sprintf("hung\trefusals\t%d of %d, %d retried\t%d\t", h.OtherRefusals, h.OtherSteps, h.OtherRetries, h.RefusedBets),
 	}
 	return b.print(std.out, r, "WALLET\tMEASUREMENT\tTRANSFER\tSEAMLESS\tRATIO", strings.Join(rows, "\n"), fmt.Sprintf(

@@ -9,8 +9,8 @@ import (
 	"github.com/edgereel/edgereel/api/token"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/cmd/internal/admin"
-	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/node/recovery/rebuild"
 	"github.com/edgereel/edgereel/node/trust/keystore"
 )
 
@@ -127,7 +127,7 @@ func (j *nodeJoin) Run(ctx context.Context, std *streams) error {
 	if !claims.HasRole(token.RoleJoin) {
 		return usage("this is a login token: create a join token with `edgereel cluster invite`")
 	}
-	host := keystore.Host{Folder: j.Out, Cluster: t.Cluster, Node: claims.Operator, Listen: j.Listen, Admin: j.Admin, LastIndex: node.LastIndex}
+	host := keystore.Host{Folder: j.Out, Cluster: t.Cluster, Node: claims.Operator, Listen: j.Listen, Admin: j.Admin, LastIndex: rebuild.LastIndex}
 	return withTicket(ctx, std, t, j.Within, func(ctx context.Context, h *admin.Client) error {
 		cfg, err := host.Join(func(req *edgereelv1.JoinRequest) (*edgereelv1.JoinResponse, error) {
 			return admin.Ask(ctx, h, (*client.NodeCaller).Join, req)

@@ -4,8 +4,8 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/node/recovery/repair"
 )
 
 // clusterKeepCopy is `edgereel cluster keep-copy`.
@@ -54,7 +54,7 @@ func (k *clusterKeepCopy) Run(ctx context.Context, std *streams) error {
 	if err != nil {
 		return err
 	}
-	d, err := node.KeepCopy(cfg, k.Shard, k.Outvoted)
+	d, err := repair.KeepCopy(cfg, k.Shard, k.Outvoted)
 	if err != nil {
 		return fmt.Errorf("keep the replica: %w", err)
 	}

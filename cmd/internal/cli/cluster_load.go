@@ -9,6 +9,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/cmd/internal/admin"
+	"github.com/edgereel/edgereel/node/shards/placement"
 )
 
 // loadReport is the load on one replica of a shard.
@@ -97,7 +98,7 @@ func readMoving(ctx context.Context, cluster *admin.Client) *movingReport {
 }
 
 func (m *movingReport) printTo(out io.Writer) {
-	fmt.Fprintf(out, "rebalance: %d of %d moves done; now %s", m.MovesDone, m.Moves, admin.GroupName(m.Shard))
+	fmt.Fprintf(out, "rebalance: %d of %d moves done; now %s", m.MovesDone, m.Moves, placement.GroupName(m.Shard))
 	for _, part := range [][2]string{{" from ", m.From}, {" to ", m.To}, {": ", m.WaitingFor}} {
 		if part[1] != "" {
 			fmt.Fprint(out, part[0], part[1])

@@ -10,6 +10,7 @@ import (
 	"github.com/alecthomas/kong"
 
 	"github.com/edgereel/edgereel/cmd/internal/admin"
+	"github.com/edgereel/edgereel/node/shards/placement"
 )
 
 // changeFlags are the flags of every command that adds or removes voters.
@@ -48,7 +49,7 @@ func (r *membersReport) print(out io.Writer, done string) error {
 		if len(g.Voters) < 3 {
 			note = ": one more failure would cost it its quorum, so join another node"
 		}
-		if _, err := fmt.Fprintf(out, "%s %s %s; its voters are %s%s\n", r.Node, done, admin.GroupName(g.Shard), strings.Join(g.Voters, ", "), note); err != nil {
+		if _, err := fmt.Fprintf(out, "%s %s %s; its voters are %s%s\n", r.Node, done, placement.GroupName(g.Shard), strings.Join(g.Voters, ", "), note); err != nil {
 			return fmt.Errorf("print the result: %w", err)
 		}
 	}

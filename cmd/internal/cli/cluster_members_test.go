@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/node/recovery/rebuild"
 )
 
 func TestClusterRecover_Asks(t *testing.T) {
@@ -27,7 +27,7 @@ func TestClusterRecover_Asks(t *testing.T) {
 }
 
 func TestClusterRecover_Prints(t *testing.T) {
-	report := newRecoverReport(config.Config{Node: "a", Cluster: "prod"}, []node.GroupRemains{
+	report := newRecoverReport(config.Config{Node: "a", Cluster: "prod"}, []rebuild.GroupRemains{
 		{Shard: 1, LastIndex: 231, LastTerm: 3, Term: 4, ShardSeq: 221, Voters: []string{"a", "b", "c"}}, {LastIndex: 9, LastTerm: 2},
 	})
 	var looked, done bytes.Buffer
@@ -39,7 +39,7 @@ func TestClusterRecover_Prints(t *testing.T) {
 	if err := r.print(&done, report); err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"shard 1 ", "the release registry", "231", "221", "only voter of cluster prod-2", "/data.of-prod", `"cluster: prod-2" into node.yaml`, "cluster certificate --config node.yaml", "cluster join"} {
+	for _, want := range []string{"shard 1 ", "the registry", "231", "221", "only voter of cluster prod-2", "/data.of-prod", `"cluster: prod-2" into node.yaml`, "cluster certificate --config node.yaml", "cluster join"} {
 		if !strings.Contains(done.String(), want) {
 			t.Errorf("it does not say %q:\n%s", want, &done)
 		}
@@ -58,7 +58,7 @@ func TestClusterRecover_Prints(t *testing.T) {
 }
 
 func TestClusterRecover_PrintsLosses(t *testing.T) {
-	report := newRecoverReport(config.Config{}, []node.GroupRemains{{Shard: 1, ShardSeq: 20, LostFromSeq: 21}, {Shard: 2, ShardSeq: 20, LostFromSeq: 18}})
+	report := newRecoverReport(config.Config{}, []rebuild.GroupRemains{{Shard: 1, ShardSeq: 20, LostFromSeq: 21}, {Shard: 2, ShardSeq: 20, LostFromSeq: 18}})
 	report.To = "prod-2"
 	var out bytes.Buffer
 	var command clusterRecover
@@ -113,7 +113,7 @@ func TestMembersReport(t *testing.T) {
 		t.Fatal(err)
 	}
 	const want = "d votes in shard 1; its voters are a, b, d\n" +
-		"d votes in the release registry; its voters are a, b: one more failure would cost it its quorum, so join another node\n"
+		"d votes in the registry; its voters are a, b: one more failure would cost it its quorum, so join another node\n"
 	if out.String() != want {
 		t.Errorf("prints\n%swant\n%s", &out, want)
 	}

@@ -11,9 +11,9 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"github.com/edgereel/edgereel/cmd/internal/admin"
-	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/node/recovery/rebuild"
+	"github.com/edgereel/edgereel/node/shards/placement"
 )
 
 // clusterRecover is `edgereel cluster recover`.
@@ -105,10 +105,10 @@ func (r *clusterRecover) Run(ctx context.Context, std *streams) error {
 	if r.Area != "" {
 		return r.recoverArea(ctx, std, cfg)
 	}
-	opts := node.RecoverOptions{From: r.From, AllowMissing: r.AllowMissing}
-	remains, err := node.RemainsFrom(cfg, opts)
+	opts := rebuild.RecoverOptions{From: r.From, AllowMissing: r.AllowMissing}
+	remains, err := rebuild.Remains(cfg, opts)
 	recovers := r.To != "" && !r.DryRun
-	resume := recovers && errors.Is(err, node.ErrRecoveryInterrupted)
+	resume := recovers && errors.Is(err, rebuild.ErrInterrupted)
 	if err != nil && !resume {
 		return err
 	}
@@ -124,7 +124,7 @@ func (r *clusterRecover) Run(ctx context.Context, std *streams) error {
 			return err
 		}
 	}
-	result, err := node.RecoverFrom(ctx, cfg, r.To, opts)
+	result, err := rebuild.Recover(ctx, cfg, r.To, opts)
 	if result.Kept != "" {
 		noteChange(ctx)
 	}
@@ -133,13 +133,13 @@ func (r *clusterRecover) Run(ctx context.Context, std *streams) error {
 	}
 	// If the release registry has no data, result.Groups omits it. Add it back so that
 	// the report shows it as empty.
-	empty := slices.DeleteFunc(remains, func(g node.GroupRemains) bool { return g.LastIndex > 0 })
+	empty := slices.DeleteFunc(remains, func(g rebuild.GroupRemains) bool { return g.LastIndex > 0 })
 	report = newRecoverReport(cfg, slices.Concat(result.Groups, empty))
 	report.To, report.Kept, report.Missing = r.To, result.Kept, result.Missing
 	return r.print(std.out, report)
 }
 
-func newRecoverReport(cfg config.Config, remains []node.GroupRemains) *recoverReport {
+func newRecoverReport(cfg config.Config, remains []rebuild.GroupRemains) *recoverReport {
 	report := &recoverReport{Schema: 1, Node: cfg.Node, From: cfg.Cluster, Groups: []remainsReport{}}
 	for _, g := range remains {
 		one := remainsReport{Shard: g.Shard, LastIndex: g.LastIndex, LastTerm: g.LastTerm, ShardSeq: g.ShardSeq, Voters: notNil(g.Voters), Outvoted: g.Outvoted}
@@ -241,7 +241,7 @@ func (r *recoverReport) table(out io.Writer) error {
 		if g.Shard == 0 {
 			seq = "-"
 		}
-		fmt.Fprintf(table, "%s\t%d\t%d\t%s\t%s\t%s\t%s\n", admin.GroupName(g.Shard), g.LastTerm, g.LastIndex, written, seq, strings.Join(g.Voters, ", "), g.Source)
+		fmt.Fprintf(table, "%s\t%d\t%d\t%s\t%s\t%s\t%s\n", placement.GroupName(g.Shard), g.LastTerm, g.LastIndex, written, seq, strings.Join(g.Voters, ", "), g.Source)
 	}
 	return table.Flush()
 }

@@ -42,7 +42,7 @@ func TestDecommission_EndsAVotersRightsUntilItJoins(t *testing.T) {
 		path, joined := filepath.Join(filepath.Dir(c.file), "nodes", "ap-1", "node.yaml"), make(chan struct{})
 		go func() {
 			defer close(joined)
-			c.want(0, "ap-1 votes in the release registry", "cluster join --timeout 5m --config "+path)
+			c.want(0, "ap-1 votes in the registry", "cluster join --timeout 5m --config "+path)
 		}()
 		patience.Until(t, "join: true", func() bool {
 			cfg, err := config.Read(path)

@@ -18,7 +18,7 @@ import (
 // backup can end before a shard was added.
 func (r *run) reconcilePlacement(context.Context) error {
 	keys, next := r.newest.Keys, &placement.Placement{Cluster: r.cfg.Cluster}
-	if recorded := r.registry.Placement(); recorded != nil {
+	if recorded := r.registry.State().Placement(); recorded != nil {
 		next = recorded.Clone()
 	}
 	next.Shards = next.Serving()
@@ -37,7 +37,7 @@ func (r *run) reconcilePlacement(context.Context) error {
 		return nil
 	}
 	next.Seq++
-	return r.registry.Place(next)
+	return r.registerPlacement(next)
 }
 
 // walletOwners returns the shard that stores the wallets of each slot.

@@ -7,13 +7,14 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/node/trust/keystore"
 )
 
 // newestRecord returns the newer of the trust records in the key bundle and in the registry.
 func (r *run) newestRecord() (*keystore.Record, error) {
 	newest := &keystore.Record{}
-	for _, text := range [][]byte{r.newest.Keys.TrustRecord, r.registry.TrustRecord()} {
+	for _, text := range [][]byte{r.newest.Keys.TrustRecord, r.registryTrustRecord()} {
 		record := &keystore.Record{}
 		if err := json.Unmarshal(text, record); text != nil && err != nil {
 			return nil, fmt.Errorf("read the trust record: %w", err)
@@ -70,7 +71,7 @@ func (r *run) setTrust(record *keystore.Record, e keystore.Event) error {
 	if err != nil {
 		return err
 	}
-	return r.registry.SetTrust(record.Seq, text)
+	return r.changeRegistry(&registry.Op{Trust: &registry.Trust{Seq: record.Seq, Record: text}})
 }
 
 // keepsLonger reports whether another cluster has since decided to keep more history.

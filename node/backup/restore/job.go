@@ -11,12 +11,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/edgereel/edgereel/consensus/plain"
 	"github.com/edgereel/edgereel/node/backup"
 	"github.com/edgereel/edgereel/node/backup/lineage"
 	"github.com/edgereel/edgereel/node/backup/predecessor"
 	"github.com/edgereel/edgereel/node/config"
-	"github.com/edgereel/edgereel/node/shards/placement"
 	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/storage/objectstore"
 )
@@ -30,21 +28,6 @@ const (
 
 // ErrOutOfRange means that the backup does not cover the requested time.
 var ErrOutOfRange = errors.New("the backup does not cover that time")
-
-// Registry is the state machine of the release registry.
-type Registry interface {
-	plain.Machine
-	Seq() uint64
-	// TrustRecord returns nil if the trust record has never changed.
-	TrustRecord() []byte
-	// SetTrust records a newer trust record.
-	SetTrust(seq uint64, record []byte) error
-	// Modules returns the digests of the game modules that nodes must load.
-	Modules() [][32]byte
-	// Placement returns nil if none is recorded. Place records the next version.
-	Placement() *placement.Placement
-	Place(next *placement.Placement) error
-}
 
 // Config selects a backup and a point in it.
 type Config struct {
@@ -81,8 +64,6 @@ type Config struct {
 	Notify func(text string)
 	// Rehearsal leaves no record in the lineage. The result must be a copy.
 	Rehearsal bool
-	// NewRegistry returns an empty registry.
-	NewRegistry func() Registry
 	// Progress, if set, receives the number of processed objects from several goroutines.
 	Progress func(done, total uint64)
 	Now      func() time.Time

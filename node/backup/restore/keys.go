@@ -56,7 +56,7 @@ func (r *run) writeTrust(node string) error {
 		return err
 	}
 	err = store.UpdateRecord(r.newest.Keys.TrustRecord, keystore.FromCache)
-	if record := r.registry.TrustRecord(); record != nil {
+	if record := r.registryTrustRecord(); record != nil {
 		err = errors.Join(err, store.UpdateRecord(record, keystore.FromRegistry))
 	}
 	if err != nil {

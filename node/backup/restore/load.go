@@ -106,7 +106,10 @@ func (r *run) findBlobs(ctx context.Context) error {
 			return err
 		}
 	}
-	required := r.registry.Modules()
+	var required [][32]byte
+	for _, digest := range r.registry.State().Hold().Modules {
+		required = append(required, digest)
+	}
 	for _, s := range r.shards {
 		// The registry lists the later releases, unless its backup was waiting for their
 		// modules. The shards then return to its releases.

@@ -5,13 +5,10 @@ import (
 	"testing"
 
 	"github.com/edgereel/edgereel/node/backup"
+	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/storage/objectstore"
 	"github.com/edgereel/edgereel/wallet"
 )
-
-type registryWithoutModules struct{ Registry }
-
-func (registryWithoutModules) Modules() [][32]byte { return nil }
 
 // A release went live while the registry's backup was waiting for its table.
 func TestFindBlobs_ARestoreBeforeAReleaseNeedsNoModule(t *testing.T) {
@@ -21,7 +18,7 @@ func TestFindBlobs_ARestoreBeforeAReleaseNeedsNoModule(t *testing.T) {
 	empty := &backup.Reader{Series: backup.Series{Store: objectstore.Dir{Root: t.TempDir()}, Cluster: "old", ID: "series"}}
 	for s, want := range map[*shard]error{before: nil, after: ErrMissingModule} {
 		r := testRun()
-		r.registry, r.newest, r.shards, s.newest = registryWithoutModules{}, &source{Reader: empty}, []*shard{s}, after.state.Shard
+		r.registry, r.newest, r.shards, s.newest = registry.NewMachine(), &source{Reader: empty}, []*shard{s}, after.state.Shard
 		if err := r.findBlobs(t.Context()); !errors.Is(err, want) {
 			t.Errorf("got %v, want %v", err, want)
 		}

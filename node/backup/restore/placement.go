@@ -14,7 +14,7 @@ import (
 // than a shard has replicas. It also replaces a placement with areas, whose regions the plan may lack.
 func (r *run) spreadShards(context.Context) error {
 	var oldAreas placement.Areas
-	if recorded := r.registry.Placement(); recorded != nil {
+	if recorded := r.registry.State().Placement(); recorded != nil {
 		oldAreas = recorded.Areas
 	}
 	if len(r.plan.MoreVoters) == 0 && oldAreas == nil && r.plan.Areas() == nil {
@@ -26,7 +26,7 @@ func (r *run) spreadShards(context.Context) error {
 	}
 	founders := r.plan.Voters(0)
 	next := &placement.Placement{Cluster: r.plan.Cluster, Seq: 1, Registry: placement.Shard{Voters: founders}, Areas: r.plan.Areas()}
-	if recorded := r.registry.Placement(); recorded != nil {
+	if recorded := r.registry.State().Placement(); recorded != nil {
 		next.Seq, next.LastShard = recorded.Seq+1, recorded.LastShard
 	}
 	for _, s := range old.Shards {
@@ -50,7 +50,7 @@ func (r *run) spreadShards(context.Context) error {
 	if r.placement, _, err = (placement.Planner{Founders: len(founders)}).Plan(next, placement.Goal{}); err != nil {
 		return err
 	}
-	return r.registry.Place(r.placement)
+	return r.registerPlacement(r.placement)
 }
 
 // keepAreasTogether gives the shards of each old area homes in one area of the new cluster, because

@@ -13,6 +13,7 @@ import (
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/consensus/plain"
 	"github.com/edgereel/edgereel/node/backup"
+	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -68,7 +69,7 @@ func isAfter(s *wallet.Shard, entry *wallet.Entry, atMS int64) bool {
 }
 
 func (r *run) loadRegistry(ctx context.Context) error {
-	r.registry = r.cfg.NewRegistry()
+	r.registry = registry.NewMachine()
 	chain, err := r.readSnapshot(ctx, r.newest, backup.Registry, func(content io.Reader) error {
 		state, err := io.ReadAll(content)
 		if err == nil {
@@ -86,7 +87,7 @@ func (r *run) loadRegistry(ctx context.Context) error {
 		_, err := r.registry.Apply(data)
 		return err
 	}
-	return r.replay(ctx, r.newest, chain, apply, func(p backup.Position) error { return p.Check(r.registry.Seq(), nil) })
+	return r.replay(ctx, r.newest, chain, apply, func(p backup.Position) error { return p.Check(r.registry.State().Seq(), nil) })
 }
 
 // readSnapshot passes a group's snapshot to load and returns the chain that it starts.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/edgereel/edgereel/node/backup"
 	"github.com/edgereel/edgereel/node/backup/lineage"
+	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/node/seeds"
 	"github.com/edgereel/edgereel/node/shards/placement"
 	"github.com/edgereel/edgereel/node/shards/shardsettings"
@@ -32,7 +33,7 @@ type run struct {
 	placement *placement.Placement
 	blobs     []backup.Manifest
 
-	registry         Registry
+	registry         *registry.Machine
 	directory        *seeds.Directory
 	shards           []*shard
 	result           Result

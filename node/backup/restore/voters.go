@@ -142,7 +142,7 @@ func (r *run) fillVoter(ctx context.Context, node string) (err error) {
 			return err
 		}
 	}
-	if recorded := r.registry.Placement(); recorded != nil {
+	if recorded := r.registry.State().Placement(); recorded != nil {
 		if err := placement.WriteCache(cfg.Data, recorded); err != nil {
 			return err
 		}

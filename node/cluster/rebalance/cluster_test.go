@@ -24,6 +24,7 @@ import (
 	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/gateway"
+	"github.com/edgereel/edgereel/node/recovery/rebuild"
 	"github.com/edgereel/edgereel/node/telemetry"
 	"github.com/edgereel/edgereel/node/trust/keystore"
 	"github.com/edgereel/edgereel/node/trust/provision"
@@ -199,7 +200,7 @@ func (c *cluster) join(replaces string, names ...string) {
 			Invitation: &edgereelv1.Invitation{Node: name, Region: name[:2], Role: "voter", Address: c.address(name), Replaces: replaces},
 			TtlSeconds: 600, Empty: replaces == "", Person: "sre",
 		})
-		host := keystore.Host{Folder: filepath.Join(c.TempDir(), name), Cluster: "test", Node: name, LastIndex: node.LastIndex}
+		host := keystore.Host{Folder: filepath.Join(c.TempDir(), name), Cluster: "test", Node: name, LastIndex: rebuild.LastIndex}
 		patience.NoError(c.T, "join "+name, func() error {
 			_, err := host.Join(func(req *edgereelv1.JoinRequest) (*edgereelv1.JoinResponse, error) {
 				return c.as(invited.GetToken()).Join(c.Context(), req)

@@ -5,7 +5,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/backup"
 	"github.com/edgereel/edgereel/node/backup/lineage"
 	"github.com/edgereel/edgereel/node/recovery/rebuild"
@@ -15,12 +14,12 @@ import (
 // recoverReplaced expects the recovery of ap1 to be refused, and then insists on it.
 func (c *cluster) recoverReplaced(reason string, from ...string) {
 	c.Helper()
-	opts := node.RecoverOptions{From: from, SegmentRecords: 16}
-	if _, err := node.RecoverFrom(c.Context(), c.configs["ap1"], "next", opts); err == nil || !strings.Contains(err.Error(), reason) {
+	opts := rebuild.RecoverOptions{From: from, SegmentRecords: 16}
+	if _, err := rebuild.Recover(c.Context(), c.configs["ap1"], "next", opts); err == nil || !strings.Contains(err.Error(), reason) {
 		c.Fatalf("got %v, want a refusal with %q", err, reason)
 	}
 	opts.AllowMissing = true
-	if r, err := node.RecoverFrom(c.Context(), c.configs["ap1"], "next", opts); err != nil || !strings.Contains(strings.Join(r.Missing, ""), reason) {
+	if r, err := rebuild.Recover(c.Context(), c.configs["ap1"], "next", opts); err != nil || !strings.Contains(strings.Join(r.Missing, ""), reason) {
 		c.Fatalf("recovered %+v: %v", r, err)
 	}
 	c.startRecovered(2)
@@ -45,7 +44,7 @@ func TestEpochs_RecoveriesFollowARestoredAreaAndEachOther(t *testing.T) {
 		c.recoverReplaced("shard 2 since area us was restored", other.Data)
 		c.wantEpoch(6)
 
-		_, err := node.RecoverFrom(c.Context(), other, "again", node.RecoverOptions{AllowMissing: true, SegmentRecords: 16})
+		_, err := rebuild.Recover(c.Context(), other, "again", rebuild.RecoverOptions{AllowMissing: true, SegmentRecords: 16})
 		c.must(err)
 		other.Cluster = "again"
 		store, err := rebuild.OpenExisting(other)
@@ -93,7 +92,7 @@ func TestRecovery_RefusesADiskThatIsBehindTheBackup(t *testing.T) {
 		c.commitOp(1, &wallet.OpenWallet{Operator: "acme", Currency: "EUR", Wallet: wallet.ID{1}})
 		b.backUp()
 		c.stop("eu1", "us1")
-		if r, err := node.RecoverFrom(c.Context(), c.configs["eu1"], "whole", node.RecoverOptions{From: []string{c.configs["us1"].Data}, SegmentRecords: 16}); err != nil || len(r.Missing) != 0 {
+		if r, err := rebuild.Recover(c.Context(), c.configs["eu1"], "whole", rebuild.RecoverOptions{From: []string{c.configs["us1"].Data}, SegmentRecords: 16}); err != nil || len(r.Missing) != 0 {
 			c.Fatalf("the current disks give %+v: %v", r, err)
 		}
 		c.recoverReplaced("of shard 1, which the backup has")

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/backup"
+	"github.com/edgereel/edgereel/node/recovery/rebuild"
 	"github.com/edgereel/edgereel/node/shards/keyfiles"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -70,12 +70,12 @@ func TestKeyFiles_AreRebuiltByARestoreAndARecovery(t *testing.T) {
 
 		own, other := c.configs["ap1"], c.configs["us1"]
 		c.removeAll(filepath.Dir(own.Data), "..", "*", "data", "expired")
-		opts := node.RecoverOptions{From: []string{other.Data}, SegmentRecords: 16}
-		if r, err := node.RecoverFrom(c.Context(), own, "recovered", opts); err != nil || len(keyfiles.DirOf(own.Data, 1).Missing(files)) > 0 {
+		opts := rebuild.RecoverOptions{From: []string{other.Data}, SegmentRecords: 16}
+		if r, err := rebuild.Recover(c.Context(), own, "recovered", opts); err != nil || len(keyfiles.DirOf(own.Data, 1).Missing(files)) > 0 {
 			c.Errorf("recovered %+v, or a key file is missing: %v", r, err)
 		}
 		c.removeAll(other.Data, "journal", "00000001", "*01.seg")
-		if r, err := node.RecoverFrom(c.Context(), other, "again", node.RecoverOptions{SegmentRecords: 16}); err != nil || !strings.Contains(strings.Join(r.Missing, ""), "idempotency keys") {
+		if r, err := rebuild.Recover(c.Context(), other, "again", rebuild.RecoverOptions{SegmentRecords: 16}); err != nil || !strings.Contains(strings.Join(r.Missing, ""), "idempotency keys") {
 			c.Errorf("a recovery without the key file and its journal reports %q: %v", r.Missing, err)
 		}
 	})

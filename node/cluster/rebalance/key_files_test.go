@@ -23,9 +23,7 @@ import (
 	"github.com/edgereel/edgereel/node/backup/restore"
 	"github.com/edgereel/edgereel/node/cluster/settingsync"
 	"github.com/edgereel/edgereel/node/config"
-	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/node/shards/keyfiles"
-	"github.com/edgereel/edgereel/node/shards/placement"
 	"github.com/edgereel/edgereel/node/shards/shardsettings"
 	"github.com/edgereel/edgereel/node/trust/provision"
 	"github.com/edgereel/edgereel/storage/objectstore/target"
@@ -226,16 +224,6 @@ func TestKeyFiles_AreRebuiltFromTheJournal(t *testing.T) {
 	})
 }
 
-// bareRegistry is enough to restore a cluster that has recorded neither keys, games nor moves.
-type bareRegistry struct{ *registry.Machine }
-
-func (r bareRegistry) Seq() uint64                    { return r.State().Seq() }
-func (bareRegistry) TrustRecord() []byte              { return nil }
-func (bareRegistry) SetTrust(uint64, []byte) error    { return nil }
-func (bareRegistry) Modules() [][32]byte              { return nil }
-func (bareRegistry) Placement() *placement.Placement  { return nil }
-func (bareRegistry) Place(*placement.Placement) error { return nil }
-
 // backedUp is a cluster with a backup in a directory.
 type backedUp struct {
 	*cluster
@@ -258,7 +246,7 @@ func (c *cluster) startBackup() *backedUp {
 	c.Cleanup(func() { c.must(store.Close()) })
 	return &backedUp{c, restore.Config{
 		ReaderConfig: backup.ReaderConfig{Store: store, Cluster: "test", Identities: []age.Identity{key}}, Target: to, AtMS: backup.Latest, Role: lineage.Copy,
-		NewRegistry: func() restore.Registry { return bareRegistry{registry.NewMachine()} }, Now: time.Now, Rand: rand.Reader,
+		Now: time.Now, Rand: rand.Reader,
 	}}
 }
 

@@ -20,7 +20,7 @@ import (
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/games"
 	"github.com/edgereel/edgereel/internal/wait"
-	"github.com/edgereel/edgereel/node"
+	"github.com/edgereel/edgereel/node/recovery/rebuild"
 	"github.com/edgereel/edgereel/testkit/tier"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -179,12 +179,12 @@ func (c *cluster) checkShard(shard uint32) {
 // checkRecovery checks that a recovery needs all hosts of the surviving region.
 func (c *cluster) checkRecovery(shards int) {
 	c.stop(slices.Collect(maps.Keys(c.nodes))...)
-	opts := node.RecoverOptions{SegmentRecords: 16}
-	if _, err := node.RecoverFrom(c.Context(), c.configs["ap1"], "next", opts); err == nil || !strings.Contains(err.Error(), "--from") {
+	opts := rebuild.RecoverOptions{SegmentRecords: 16}
+	if _, err := rebuild.Recover(c.Context(), c.configs["ap1"], "next", opts); err == nil || !strings.Contains(err.Error(), "--from") {
 		c.Fatalf("a recovery from a part of the shards: %v", err)
 	}
 	opts.From = []string{c.configs["ap2"].Data}
-	if result, err := node.RecoverFrom(c.Context(), c.configs["ap1"], "next", opts); err != nil || len(result.Groups) != shards+1 {
+	if result, err := rebuild.Recover(c.Context(), c.configs["ap1"], "next", opts); err != nil || len(result.Groups) != shards+1 {
 		c.Errorf("recovered %+v: %v", result, err)
 	}
 }

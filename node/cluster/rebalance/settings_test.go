@@ -13,8 +13,8 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/consensus"
-	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/node/recovery/rebuild"
 	"github.com/edgereel/edgereel/node/seeds"
 	"github.com/edgereel/edgereel/node/trust/provision"
 	"github.com/edgereel/edgereel/testkit/samplesettings"
@@ -81,7 +81,7 @@ func (c *cluster) recoverAlone(shards uint32) {
 		})
 	}
 	c.stop(slices.Collect(maps.Keys(c.nodes))...)
-	result, err := node.RecoverFrom(c.Context(), c.configs["ap1"], "next", node.RecoverOptions{SegmentRecords: 16})
+	result, err := rebuild.Recover(c.Context(), c.configs["ap1"], "next", rebuild.RecoverOptions{SegmentRecords: 16})
 	if err != nil || len(result.Missing) > 0 {
 		c.Fatalf("recovered %+v: %v", result, err)
 	}

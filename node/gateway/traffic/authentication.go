@@ -27,7 +27,7 @@ func (l *Limiter) Accept(credential string) {
 	key := hash(credential)
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.accepted.put(key, struct{}{})
+	l.accepted.Put(key, struct{}{})
 }
 
 // Fail charges a failed authentication to an address, and forgets that the credential has
@@ -35,8 +35,8 @@ func (l *Limiter) Accept(credential string) {
 func (l *Limiter) Fail(addr netip.Addr, credential string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.accepted.delete(hash(credential))
-	l.established.delete(pairKey(Network(addr), hash(credential)))
+	l.accepted.Delete(hash(credential))
+	l.established.Delete(pairKey(Network(addr), hash(credential)))
 	l.failures.take(hash(Network(addr)), 1, l.now())
 }
 
@@ -45,7 +45,7 @@ func (l *Limiter) Establish(addr netip.Addr, credential string) {
 	key := pairKey(Network(addr), hash(credential))
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.established.put(key, struct{}{})
+	l.established.Put(key, struct{}{})
 }
 
 // Misuse is like Fail for a valid credential, but does nothing if the credential is established
@@ -53,7 +53,7 @@ func (l *Limiter) Establish(addr netip.Addr, credential string) {
 func (l *Limiter) Misuse(addr netip.Addr, credential string) {
 	key := pairKey(Network(addr), hash(credential))
 	l.mu.Lock()
-	_, established := l.established.get(key)
+	_, established := l.established.Get(key)
 	l.mu.Unlock()
 	if !established {
 		l.Fail(addr, credential)
@@ -65,10 +65,10 @@ func pairKey(network netip.Prefix, credential uint64) uint64 { return hash(netwo
 func (l *Limiter) mayVerify(network netip.Prefix, credential uint64) (*Refusal, *Block) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if _, known := l.accepted.get(credential); known {
+	if _, known := l.accepted.Get(credential); known {
 		return nil, nil
 	}
-	if _, known := l.established.get(pairKey(network, credential)); known {
+	if _, known := l.established.Get(pairKey(network, credential)); known {
 		return nil, nil
 	}
 	now, target, key := l.now(), network.String(), hash(network)

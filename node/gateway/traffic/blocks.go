@@ -66,7 +66,7 @@ func (b *blockList) strike(target string, now time.Time) *Block {
 	if len(b.active) >= maxBlocks {
 		return nil
 	}
-	b.strikes.delete(hash(target))
+	b.strikes.Delete(hash(target))
 	block := Block{Target: target, Cause: b.cause, Expires: now.Add(b.duration)}
 	b.active[target] = new(block)
 	return &block
@@ -111,7 +111,7 @@ func (l *Limiter) Lift(target string) []Block {
 		delete(l.addressBlocks.active, block.Target)
 		delete(l.walletBlocks.active, block.Target)
 		if network, err := netip.ParsePrefix(block.Target); err == nil {
-			l.failures.delete(hash(network))
+			l.failures.Delete(hash(network))
 		}
 	}
 	return lifted

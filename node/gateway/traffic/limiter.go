@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/recent"
 	"github.com/edgereel/edgereel/node/config"
 )
 
@@ -65,7 +66,7 @@ type Limiter struct {
 	callers, expired, players, operators, addresses, failures buckets
 	// accepted holds the tokens that have passed authentication, and established the pairs
 	// of network and token that were passed to Establish.
-	accepted, established       table[struct{}]
+	accepted, established       recent.Map[uint64, struct{}]
 	walletBlocks, addressBlocks blockList
 }
 

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/recent"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/transport/connlimit"
 )
@@ -155,7 +156,7 @@ func TestLimiter_BlockIsLoggedOnceAndExpires(t *testing.T) {
 func TestLimiter_IsBounded(t *testing.T) {
 	f, busy := newFixture(t, 0.001, 1, config.Traffic{BlockAfterRefusals: 1}), Call{Operator: "busy"}
 	f.calls(busy, allowed)
-	for i := range 3 * generationSize {
+	for i := range 3 * recent.GenerationSize {
 		call := player(fmt.Sprint(i))
 		if refusal := f.Allow(call); refusal != nil {
 			t.Fatalf("new caller %d: %v", i, refusal)
@@ -165,7 +166,7 @@ func TestLimiter_IsBounded(t *testing.T) {
 			f.calls(busy, CallerRate) // a caller that keeps calling is not forgotten
 		}
 	}
-	if buckets, blocks := len(f.callers.current)+len(f.callers.previous), len(f.Blocks()); buckets > 2*generationSize || blocks != maxBlocks {
+	if buckets, blocks := f.callers.Len(), len(f.Blocks()); buckets > 2*recent.GenerationSize || blocks != maxBlocks {
 		t.Errorf("%d buckets and %d blocks", buckets, blocks)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"os"
 	"time"
 
 	"github.com/edgereel/edgereel/node/config"
@@ -56,10 +57,12 @@ type RecoverOptions struct {
 	From []string
 	// AllowMissing lets the recovery succeed even if a game module or a rotated key
 	// cannot be found, which it always does if From is empty. It also accepts disks that a
-	// restore has replaced.
+	// restore has replaced, or that are behind the backup.
 	AllowMissing bool
 	// SegmentRecords is the journal's segment size, or 0 for the default.
 	SegmentRecords uint32
+	// Rename replaces [os.Rename] if it is set.
+	Rename func(from, to string) error
 }
 
 // Recovery is the result of a recovery.
@@ -74,9 +77,9 @@ type Recovery struct {
 
 // Recover converts a stopped node's data directory for use in a new cluster, in which
 // the node is the only voter (PROTOCOL 22). If an earlier recovery was interrupted
-// after it had stored its plan, Recover completes that plan and ignores opts. rename
-// is [os.Rename] except in tests.
-func Recover(ctx context.Context, cfg config.Config, cluster string, opts RecoverOptions, rename func(from, to string) error) (Recovery, error) {
+// after it had stored its plan, Recover completes that plan and ignores the options that
+// led to it.
+func Recover(ctx context.Context, cfg config.Config, cluster string, opts RecoverOptions) (Recovery, error) {
 	var result Recovery
 	unlock, err := Lock(cfg.Data, true)
 	if err != nil {
@@ -91,7 +94,10 @@ func Recover(ctx context.Context, cfg config.Config, cluster string, opts Recove
 	if err != nil && !errors.Is(CheckFinished(cfg.Data), ErrInterrupted) {
 		return result, err
 	}
-	result.Kept, err = Finish(cfg.Data, cluster, &result, rename)
+	if opts.Rename == nil {
+		opts.Rename = os.Rename
+	}
+	result.Kept, err = Finish(cfg.Data, cluster, &result, opts.Rename)
 	return result, err
 }
 
@@ -152,7 +158,7 @@ func sourcesOf(cfg config.Config, archived *archive.Archive, own, best []candida
 			continue
 		}
 		source := Source{
-			Group: r.group(), Name: groupName(r.group()) + " from " + r.Node, Log: r.store.Group(r.storeID()),
+			Group: r.group(), Name: placement.GroupName(r.group()) + " from " + r.Node, Log: r.store.Group(r.storeID()),
 			SnapshotDir: r.store.SnapshotDir(r.storeID()), JournalDir: r.store.JournalDir(r.storeID()), OtherJournalDirs: r.otherJournals,
 			Archive: datadir.ArchiveDir(cfg.Storage.Archive.Folder, r.Shard), ArchiveStore: archived.Shard(r.Shard),
 		}

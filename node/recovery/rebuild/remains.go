@@ -55,6 +55,15 @@ func Remains(cfg config.Config, opts RecoverOptions) (remains []GroupRemains, er
 	return remains, err
 }
 
+// LastIndex returns the highest Raft log index in a stopped node's data directory.
+func LastIndex(cfg config.Config) (last uint64, err error) {
+	remains, err := Remains(cfg, RecoverOptions{})
+	for _, r := range remains {
+		last = max(last, r.LastIndex)
+	}
+	return last, err
+}
+
 // errNoDataDir is returned if the data directory does not exist. Without this check, a
 // mistyped path would create an empty store.
 var errNoDataDir = errors.New("no such data directory")
@@ -128,7 +137,7 @@ func candidatesOf(cfg config.Config, recorded *placement.Placement, store *stora
 	for i, id := range ids {
 		one, err := inspectGroup(store, id, segmentRecords)
 		if err != nil {
-			return nil, fmt.Errorf("inspect %s: %w", groupName(id), explainDamage(err))
+			return nil, fmt.Errorf("inspect %s: %w", placement.GroupName(id), explainDamage(err))
 		}
 		if one.LastIndex > 0 || i < votes {
 			all = append(all, one)
@@ -162,13 +171,6 @@ func inspectGroup(store *storage.Store, id, segmentRecords uint32) (one candidat
 		err = fmt.Errorf("its journal reaches %d, but it has neither log nor snapshot: recover another node", one.ShardSeq)
 	}
 	return one, err
-}
-
-func groupName(id uint32) string {
-	if id == replica.RegistryGroup {
-		return "the release registry"
-	}
-	return fmt.Sprintf("shard %d", id)
 }
 
 // snapshotsOf opens the snapshots of a group as the node does.

@@ -89,7 +89,7 @@ func takeBetter(best, theirs []candidate) error {
 	for _, c := range theirs {
 		i := slices.IndexFunc(best, func(b candidate) bool { return b.Shard == c.Shard })
 		if i < 0 {
-			return fmt.Errorf("this node would not serve %s: add it to that group's voters in its configuration", groupName(c.group()))
+			return fmt.Errorf("this node would not serve %s: add it to that group's voters in its configuration", placement.GroupName(c.group()))
 		}
 		if !c.beats(best[i]) {
 			best[i].otherJournals = append(best[i].otherJournals, c.journalDirs()...)

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/cmd/internal/bench"
+	"github.com/edgereel/edgereel/internal/stats"
 	"github.com/edgereel/edgereel/internal/textfile"
 )
 
@@ -86,7 +87,7 @@ func (r *Report) add(m metric, value float64) {
 	}
 	result := r.find(m.name)
 	result.Samples = append(result.Samples, value)
-	result.Median = bench.Median(result.Samples)
+	result.Median = stats.Median(result.Samples)
 }
 
 // Compare sets Baseline in every result that the baseline also has.
@@ -97,7 +98,7 @@ func (r *Report) Compare(baseline *Report) {
 		if old == nil {
 			continue
 		}
-		c := &Comparison{Samples: old.Samples, Median: bench.Median(old.Samples)}
+		c := &Comparison{Samples: old.Samples, Median: stats.Median(old.Samples)}
 		c.Ratio = now.Median / c.Median
 		overlap := slices.Min(now.Samples) <= slices.Max(old.Samples) && slices.Min(old.Samples) <= slices.Max(now.Samples)
 		switch {

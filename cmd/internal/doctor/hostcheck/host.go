@@ -10,8 +10,8 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/node/recovery/rebuild"
 )
 
 // AddHost adds the diagnostics of a node on this machine. The node need not be
@@ -27,7 +27,7 @@ func (b *Bundle) AddHost(cfg config.Config) error {
 	if err := b.AddJSON("host/findings.json", Beside(cfg)); err != nil {
 		return err
 	}
-	if remains, err := node.Remains(cfg, 0); err != nil {
+	if remains, err := rebuild.Remains(cfg, rebuild.RecoverOptions{}); err != nil {
 		b.Lacks("the stored state of each shard", err)
 	} else if err := b.AddJSON("host/shards.json", remains); err != nil {
 		return err

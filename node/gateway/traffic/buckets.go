@@ -3,43 +3,18 @@ package traffic
 import (
 	"hash/maphash"
 	"time"
-)
 
-// generationSize is the number of most recently used keys that a table always remembers.
-const generationSize = 1 << 16
+	"github.com/edgereel/edgereel/internal/recent"
+)
 
 var seed = maphash.MakeSeed()
 
 // hash reduces a key to a fixed size. The seed is secret, so callers cannot choose collisions.
 func hash[K comparable](key K) uint64 { return maphash.Comparable(seed, key) }
 
-// table is a map of at most two generations. When the current one is full, the keys that
-// were not stored during it are forgotten. The zero value is empty.
-type table[V any] struct{ current, previous map[uint64]V }
-
-func (t *table[V]) get(key uint64) (V, bool) {
-	value, ok := t.current[key]
-	if !ok {
-		value, ok = t.previous[key]
-	}
-	return value, ok
-}
-
-func (t *table[V]) put(key uint64, value V) {
-	if t.current == nil || len(t.current) >= generationSize {
-		t.current, t.previous = map[uint64]V{}, t.current
-	}
-	t.current[key] = value
-}
-
-func (t *table[V]) delete(key uint64) {
-	delete(t.current, key)
-	delete(t.previous, key)
-}
-
 // buckets is a table of token buckets with one rate. A rate of 0 allows everything.
 type buckets struct {
-	table[bucket]
+	recent.Map[uint64, bucket]
 
 	perSecond, burst float64
 }
@@ -66,7 +41,7 @@ func (b *buckets) take(key uint64, cost float64, now time.Time) (wait time.Durat
 	if b.perSecond == 0 {
 		return 0
 	}
-	state, _ := b.get(key)
+	state, _ := b.Get(key)
 	elapsed := time.Duration(max(now.UnixNano()-state.atNS, 0)) // the clock may have been set back
 	state = bucket{used: max(state.used-elapsed.Seconds()*b.perSecond, 0), atNS: now.UnixNano()}
 	if missing := state.used + min(cost, b.burst) - b.burst; missing > 1e-9 {
@@ -74,14 +49,14 @@ func (b *buckets) take(key uint64, cost float64, now time.Time) (wait time.Durat
 	} else {
 		state.used += cost
 	}
-	b.put(key, state)
+	b.Put(key, state)
 	return wait
 }
 
 // refund undoes a successful take.
 func (b *buckets) refund(key uint64, cost float64) {
-	if state, ok := b.get(key); ok {
+	if state, ok := b.Get(key); ok {
 		state.used = max(state.used-cost, 0)
-		b.put(key, state)
+		b.Put(key, state)
 	}
 }
