@@ -6,7 +6,6 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/consensus"
-	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/leader"
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/node/releases"
@@ -84,10 +83,3 @@ func (n *Node) ReadDirectory(ctx context.Context, shard uint32) error {
 
 // OnClose adds a component that Close stops first.
 func (n *Node) OnClose(stop func() error) { n.onClose("test", stop) }
-
-// Recover is RecoverFrom for a single survivor. It returns the recovered groups and the
-// directory with the old data.
-func Recover(cfg config.Config, cluster string, segmentRecords uint32) (taken []GroupRemains, kept string, err error) {
-	r, err := RecoverFrom(context.Background(), cfg, cluster, RecoverOptions{SegmentRecords: segmentRecords})
-	return r.Groups, r.Kept, err
-}

@@ -37,7 +37,7 @@ func (n *Node) startPublic() error {
 	}
 	cfg := gateway.Config{
 		Studio: studio, Telemetry: n.tel, OpenModule: n.games.OpenModule, Rules: n.games.Rules(n.opts.Games).In,
-		Node: n.cfg.Node, Router: n.router, Relay: n.relay, Keys: n.keys, Trust: n.trust, Upgrade: members.UpgradeService{Versions: n.hold, Roster: n.roster, RestrictEdges: n.trust.RestrictEdges, Log: n.log},
+		Node: n.cfg.Node, Router: n.router, Relay: n.relay, Keys: n.keys, Trust: n.trust, Upgrade: members.UpgradeService{Versions: n.hold, Roster: n.roster, Log: n.log},
 		Games: n.games.List, Replica: n.readableReplica, Audit: auditor, ProveRound: auditor.ProveToPlayer, ShowRound: auditor.ShowRound, Cluster: n.cluster,
 		RatePerSecond: n.cfg.Limits.RatePerSecond, Burst: n.cfg.Limits.Burst, Now: n.clock.Now, HostNow: n.now, Rand: n.opts.Rand,
 		PinnedGame: n.games.Pinned, OnlyGame: n.games.Only, Revision: n.games.Revision, Access: n.trust, Policy: n.keys.Policy, ClusterID: n.cfg.Cluster,

@@ -50,7 +50,7 @@ func (b Backup) Retention() time.Duration {
 }
 
 // Interval returns IntervalSeconds or its default as a duration. The default is not stored
-// in the field, because v0.3.0 rejects a file that has the key.
+// in the field, so a file that is written back does not gain the key.
 func (b Backup) Interval() time.Duration {
 	return time.Duration(cmp.Or(b.IntervalSeconds, DefaultIntervalSeconds) * float64(time.Second))
 }

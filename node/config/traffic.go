@@ -52,7 +52,7 @@ type Traffic struct {
 }
 
 // WithDefaults fills in the unset keys; queue is limits.queue. Load does not call it, so that
-// a file that is written back gains no key that v0.2.0 would reject after a rollback.
+// a file that is written back gains no keys.
 func (t Traffic) WithDefaults(queue int) Traffic {
 	orDefault(&t.CostlyCallWeight, 10)
 	orDefault(&t.BurstSeconds, 2)

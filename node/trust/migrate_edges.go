@@ -14,25 +14,18 @@ import (
 func (s *Service) migrateEdges(ctx context.Context) {
 	ctx, done := context.WithCancel(ctx)
 	defer done()
-	s.repeat(ctx, "restrict edges", func(ctx context.Context) (err error) {
+	s.repeat(ctx, "restrict edges", func(ctx context.Context) error {
 		if s.Store.View().RestrictsEdges() {
 			done()
-		} else if s.Registry.Leads() {
-			_, err = s.RestrictEdges(ctx)
+			return nil
 		}
-		return err
+		if !s.Registry.Leads() {
+			return nil
+		}
+		return s.change(ctx, s.ownEvent("edges restricted", "all edges"), func(v *keystore.View, next *keystore.Record) error {
+			next.EdgesRestricted = true
+			s.addVoters(v, next)
+			return nil
+		})
 	})
-}
-
-// RestrictEdges ends the voters' trust in edges for good, and reports whether it has ended.
-func (s *Service) RestrictEdges(ctx context.Context) (bool, error) {
-	if s.Store.View().RestrictsEdges() {
-		return true, nil
-	}
-	err := s.change(ctx, s.ownEvent("edges restricted", "all edges"), func(v *keystore.View, next *keystore.Record) error {
-		next.EdgesRestricted = true
-		s.addVoters(v, next)
-		return nil
-	})
-	return err == nil, err
 }

@@ -99,10 +99,7 @@ func (h *Hold) set(held bool) error {
 type UpgradeService struct {
 	Versions *Hold
 	Roster   *Roster
-	// RestrictEdges completes the activation of ledger version 6, and reports whether it
-	// is complete.
-	RestrictEdges func(context.Context) (bool, error)
-	Log           *slog.Logger
+	Log      *slog.Logger
 }
 
 // Hold blocks or allows the activation of a newer ledger version, and lists the groups
@@ -124,16 +121,8 @@ func (u UpgradeService) Hold(ctx context.Context, req *edgereelv1.HoldRequest) (
 	}
 	// A caller that has not accepted lower RTPs would wait for the registry in vain.
 	rises := !u.Versions.Registry().Activated() && !u.Versions.awaitsAcceptance()
-	if u.Roster.RegistryLog != nil && (rises || !req.GetHeld() && !u.edgesRestricted(ctx)) {
+	if u.Roster.RegistryLog != nil && rises {
 		res.Pending = append(res.Pending, 0)
 	}
 	return res, nil
-}
-
-func (u UpgradeService) edgesRestricted(ctx context.Context) bool {
-	done, err := u.RestrictEdges(ctx)
-	if err != nil {
-		u.Log.WarnContext(ctx, "edges are not restricted yet", "error", err)
-	}
-	return done
 }

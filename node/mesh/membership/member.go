@@ -46,9 +46,6 @@ type Member struct {
 	IP netip.Addr
 	// Build is the version of the node's binary.
 	Build string
-	// WithholdsDraws is false up to v0.6.0, which sent the draws digest of every open round. Build
-	// cannot tell, because earlier binaries could be given any version.
-	WithholdsDraws bool
 	Status
 	// RTT is the round-trip time of the last successful probe, or 0.
 	RTT time.Duration
@@ -165,7 +162,6 @@ func (m meta) fill(member *Member) {
 	member.Region, member.Roles = m.Region, m.Roles
 	member.Mesh, member.Public, member.Admin = m.Mesh, m.Public, m.Admin
 	member.Build = m.Build
-	member.WithholdsDraws = m.WithholdsDraws
 	member.Status = Status{Leads: m.Leads, Keeps: m.Keeps, LoadPercent: m.Load, Draining: m.Draining, Short: m.Short}
 }
 

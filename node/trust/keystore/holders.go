@@ -68,7 +68,7 @@ func holderKey(tenant token.Tenant, holder string) string {
 }
 
 // RevokeHolder revokes a holder's tokens below a number. An empty tenant stands for all
-// tenants, and is the only form that v0.3.0 enforces.
+// tenants.
 func (r *Record) RevokeHolder(tenant token.Tenant, holder string, lowest uint64) {
 	key := holderKey(tenant, holder)
 	r.Holders[key] = max(r.Holders[key], lowest)

@@ -96,8 +96,7 @@ type Key struct {
 	// certificate signed by the previous CA.
 	Public      []byte `json:"public,omitempty"`
 	CrossSigned []byte `json:"cross_signed,omitempty"`
-	// ReadmitsEdges is set on a CA that certifies the edges that missed the rotation to it. v0.4.0
-	// neither sets nor keeps it, which locks them out.
+	// ReadmitsEdges is set on a CA that certifies the edges that missed the rotation to it.
 	ReadmitsEdges bool `json:"readmits_edges,omitempty"`
 }
 
