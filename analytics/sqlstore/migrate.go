@@ -29,37 +29,38 @@ func checkMigrated(version int) error {
 	return nil
 }
 
-func migrate(ctx context.Context, tx dbTx) error {
+// migrate applies the missing migrations, and reports whether migration 006 was among them.
+func migrate(ctx context.Context, tx dbTx) (added bool, _ error) {
 	files, err := migrations.ReadDir("migrations")
 	if err != nil {
-		return err
+		return false, err
 	}
 	if err := tx.lockSchema(ctx); err != nil {
-		return err
+		return false, err
 	}
 	if err := tx.exec(ctx, "CREATE TABLE IF NOT EXISTS applied_migrations (name TEXT PRIMARY KEY)"); err != nil {
-		return err
+		return false, err
 	}
 	var version int
 	if err := scan(ctx, tx, "SELECT COUNT(*) FROM applied_migrations", nil, &version); err != nil {
-		return err
+		return false, err
 	}
 	if version > schemaVersion {
-		return fmt.Errorf("the database has schema version %d, but this release knows only %d; upgrade the service or use an empty database", version, schemaVersion)
+		return false, fmt.Errorf("the database has schema version %d, but this release knows only %d; upgrade the service or use an empty database", version, schemaVersion)
 	}
 	for _, file := range files[version:schemaVersion] {
 		script, err := migrations.ReadFile("migrations/" + file.Name())
 		if err != nil {
-			return err
+			return false, err
 		}
 		if tx.isPostgres() || !strings.HasSuffix(file.Name(), ".postgres.sql") {
 			if err := tx.exec(ctx, strings.ReplaceAll(string(script), "exact_sum(", tx.exactSum()+"(")); err != nil {
-				return fmt.Errorf("apply migration %s: %w", file.Name(), err)
+				return false, fmt.Errorf("apply migration %s: %w", file.Name(), err)
 			}
 		}
 		if err := tx.exec(ctx, "INSERT INTO applied_migrations VALUES ($1)", file.Name()); err != nil {
-			return err
+			return false, err
 		}
 	}
-	return nil
+	return migrateAdditions(ctx, tx)
 }

@@ -27,7 +27,7 @@ func testReportDuringMigration(t *testing.T, database newDatabase) {
 	}
 	var early errgroup.Group
 	f.ok(f.db.write(ctx, func(tx dbTx) error {
-		err := migrate(ctx, tx)
+		_, err := migrate(ctx, tx)
 		early.Go(report)
 		for waiting := false; err == nil && !waiting; {
 			err = scan(ctx, tx, "SELECT EXISTS (SELECT FROM pg_locks WHERE relation = 'store_state'::regclass AND NOT granted)", nil, &waiting)

@@ -77,10 +77,7 @@ func (s *Store) Close() error { return s.db.close() }
 // Prepare migrates the schema and gives every shard a cursor.
 func (s *Store) Prepare(ctx context.Context, shards []uint32) error {
 	err := s.db.write(ctx, func(tx dbTx) error {
-		if err := migrate(ctx, tx); err != nil {
-			return err
-		}
-		added, err := migrateAdditions(ctx, tx)
+		added, err := migrate(ctx, tx)
 		if err != nil {
 			return err
 		}
