@@ -69,6 +69,7 @@ func (c *Cluster) files() error {
 	}}
 	cfg := config.Config{
 		Operators: []config.Operator{{ID: operatorName, Jurisdiction: "test", Area: target.AreaOf(c.cfg.Regions[0])}},
+		Approvals: config.ApprovalsByName, // without a choice, an upgraded cluster would not activate by itself
 		Raft:      c.cfg.Raft,
 		Traffic:   c.cfg.Traffic,
 		Backup:    c.cfg.Backup,
