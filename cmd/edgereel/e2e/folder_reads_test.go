@@ -102,7 +102,7 @@ func (s *script) record(questions []question) (reads []keptRead) {
 // forgetCapRule removes from the recorded responses what the switch of the cap rule changes. A
 // cluster of v0.5.0 switches by itself, because that lowers no RTP of its pool.
 func (k *kept) forgetCapRule() {
-	for _, read := range k.Reads {
+	for _, read := range slices.Concat(k.Reads, k.ClusterReads) {
 		response, _ := read.Response.(map[string]any)
 		answer, _ := response["answer"].(map[string]any)
 		if brand, _ := answer["brand"].(map[string]any); brand["operator"] == "luna" {
