@@ -826,7 +826,7 @@ type ReplayResponse struct {
 	// Of those, steps whose seed is still sealed.
 	Unrevealed uint64            `protobuf:"varint,2,opt,name=unrevealed,proto3" json:"unrevealed,omitempty"`
 	Mismatches []*ReplayMismatch `protobuf:"bytes,3,rep,name=mismatches,proto3" json:"mismatches,omitempty"`
-	// Confirms range_only. Nodes up to v0.2.0 reject a request that sets it.
+	// Confirms range_only.
 	RangeOnly     bool `protobuf:"varint,4,opt,name=range_only,json=rangeOnly,proto3" json:"range_only,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1256,7 +1256,7 @@ type AddVoterRequest struct {
 	Shard uint32 `protobuf:"varint,1,opt,name=shard,proto3" json:"shard,omitempty"`
 	Node  string `protobuf:"bytes,2,opt,name=node,proto3" json:"node,omitempty"`
 	// The voter that the caller will remove next, if any. The regions are then checked as they
-	// will be after that removal. Nodes up to v0.3.0 refuse this field with unknown_field.
+	// will be after that removal.
 	Replaces      string `protobuf:"bytes,3,opt,name=replaces,proto3" json:"replaces,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1641,17 +1641,16 @@ type StatusResponse struct {
 	RevokedNodes []string `protobuf:"bytes,11,rep,name=revoked_nodes,json=revokedNodes,proto3" json:"revoked_nodes,omitempty"`
 	// The node's metrics in the Prometheus text format, if with_metrics was set.
 	Metrics string `protobuf:"bytes,12,opt,name=metrics,proto3" json:"metrics,omitempty"`
-	// How approvers are identified: "by-name" or "by-token". Empty if the responding
-	// node runs v0.2.0 or older.
+	// How approvers are identified: "by-name" or "by-token".
 	Approvals string `protobuf:"bytes,13,opt,name=approvals,proto3" json:"approvals,omitempty"`
 	// True if approvals are "by-name" although this node's configuration does not say so. The
 	// next activation then needs a choice.
 	ApprovalsUnchosen bool `protobuf:"varint,60,opt,name=approvals_unchosen,json=approvalsUnchosen,proto3" json:"approvals_unchosen,omitempty"`
 	// The reasons why the node's readiness probe fails.
 	NotReady []string `protobuf:"bytes,14,rep,name=not_ready,json=notReady,proto3" json:"not_ready,omitempty"`
-	// Absent until the node has read its binary, or if it runs v0.4.0 or older.
+	// Absent until the node has read its binary.
 	Digests *NodeDigests `protobuf:"bytes,20,opt,name=digests,proto3" json:"digests,omitempty"`
-	// The links to the connected nodes. Empty if the node runs v0.5.0 or older.
+	// The links to the connected nodes.
 	Links []*MeshLink `protobuf:"bytes,25,rep,name=links,proto3" json:"links,omitempty"`
 	// Always true. The commands of v0.8.0 read it.
 	VersionFromSource bool `protobuf:"varint,30,opt,name=version_from_source,json=versionFromSource,proto3" json:"version_from_source,omitempty"`
@@ -1661,9 +1660,9 @@ type StatusResponse struct {
 	CapRule uint32 `protobuf:"varint,32,opt,name=cap_rule,json=capRule,proto3" json:"cap_rule,omitempty"`
 	// That rule if it is 3 or later, and otherwise 0. The commands of v0.8.0 read it.
 	LaterCapRule uint32 `protobuf:"varint,36,opt,name=later_cap_rule,json=laterCapRule,proto3" json:"later_cap_rule,omitempty"`
-	// The URL at which this node serves browsers. Empty if it serves none, or runs v0.7.0 or older.
+	// The URL at which this node serves browsers. Empty if it serves none.
 	BrowserUrl string `protobuf:"bytes,45,opt,name=browser_url,json=browserUrl,proto3" json:"browser_url,omitempty"`
-	// Both are empty if the cluster has no areas, or the node runs v0.7.0 or older.
+	// Both are empty if the cluster has no areas.
 	Areas         []*AreaShards      `protobuf:"bytes,55,rep,name=areas,proto3" json:"areas,omitempty"`
 	Directories   []*PlayerDirectory `protobuf:"bytes,56,rep,name=directories,proto3" json:"directories,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -2129,7 +2128,7 @@ type VoterHealth struct {
 	Unreached []string `protobuf:"bytes,4,rep,name=unreached,proto3" json:"unreached,omitempty"`
 	// A draining voter votes but does not lead.
 	Draining bool `protobuf:"varint,5,opt,name=draining,proto3" json:"draining,omitempty"`
-	// Set while the voter lags, unless the leader runs v0.5.0 or older.
+	// Set while the voter lags.
 	CatchUp       *CatchUp `protobuf:"bytes,6,opt,name=catch_up,json=catchUp,proto3" json:"catch_up,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2464,7 +2463,7 @@ type RegistryStatus struct {
 	// Empty if no leader is known.
 	Leader      string `protobuf:"bytes,2,opt,name=leader,proto3" json:"leader,omitempty"`
 	RegistrySeq uint64 `protobuf:"varint,3,opt,name=registry_seq,json=registrySeq,proto3" json:"registry_seq,omitempty"`
-	// Set only by the leader, unless a voter runs v0.4.0 or older.
+	// Set only by the leader.
 	Health        *GroupHealth `protobuf:"bytes,4,opt,name=health,proto3" json:"health,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2545,7 +2544,6 @@ type Member struct {
 	RoundTripUs uint32 `protobuf:"varint,9,opt,name=round_trip_us,json=roundTripUs,proto3" json:"round_trip_us,omitempty"`
 	Version     string `protobuf:"bytes,10,opt,name=version,proto3" json:"version,omitempty"`
 	// The node takes no new players and leads nothing until it is restarted.
-	// Absent if the responding node runs v0.2.0 or older.
 	Draining *bool `protobuf:"varint,11,opt,name=draining,proto3,oneof" json:"draining,omitempty"`
 	// Empty if the region is in no area.
 	Area          string `protobuf:"bytes,12,opt,name=area,proto3" json:"area,omitempty"`
@@ -2689,9 +2687,9 @@ type ShardStatus struct {
 	Lost []*SequenceRange `protobuf:"bytes,12,rep,name=lost,proto3" json:"lost,omitempty"`
 	// Lost operations that an administrator has written off. They do not count as missing.
 	WrittenOff []*SequenceRange `protobuf:"bytes,13,rep,name=written_off,json=writtenOff,proto3" json:"written_off,omitempty"`
-	// Absent for a brand's auditor, or if the node runs v0.2.0 or older or has just opened the replica.
+	// Absent for a brand's auditor, or if the node has just opened the replica.
 	Load *ShardLoad `protobuf:"bytes,20,opt,name=load,proto3" json:"load,omitempty"`
-	// Set only by the leader, unless a voter runs v0.4.0 or older.
+	// Set only by the leader.
 	Health        *GroupHealth `protobuf:"bytes,21,opt,name=health,proto3" json:"health,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -1242,7 +1242,7 @@ type ListJackpotsResponse struct {
 	// The rounds that are waiting for a jackpot's decision.
 	WaitingClaims   uint32 `protobuf:"varint,8,opt,name=waiting_claims,json=waitingClaims,proto3" json:"waiting_claims,omitempty"`
 	OldestClaimAtMs int64  `protobuf:"varint,9,opt,name=oldest_claim_at_ms,json=oldestClaimAtMs,proto3" json:"oldest_claim_at_ms,omitempty"`
-	// The modes that the operators offer in their pools. Nodes up to v0.7.0 leave it empty.
+	// The modes that the operators offer in their pools.
 	Modes         []*JackpotMode `protobuf:"bytes,10,rep,name=modes,proto3" json:"modes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -465,7 +465,7 @@ func (x *Wallet) GetReservedMinor() int64 {
 }
 
 // RealityCheck describes a wallet's play, in all games, since its last break of 30
-// minutes. It is absent before ledger version 6.
+// minutes.
 type RealityCheck struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The wins of finished rounds less the costs of all rounds. A loss is negative.

@@ -190,7 +190,7 @@ type FollowRequest struct {
 	WithOutput bool `protobuf:"varint,4,opt,name=with_output,json=withOutput,proto3" json:"with_output,omitempty"`
 	// Asks for FollowResponse.balances. Each stream sends them once, when it has caught up.
 	WithBalances bool `protobuf:"varint,5,opt,name=with_balances,json=withBalances,proto3" json:"with_balances,omitempty"`
-	// Asks for FollowResponse.seamless instead of events. Nodes up to v0.4.0 ignore it.
+	// Asks for FollowResponse.seamless instead of events.
 	Seamless      *SeamlessPeriod `protobuf:"bytes,6,opt,name=seamless,proto3" json:"seamless,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

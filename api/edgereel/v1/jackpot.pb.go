@@ -217,7 +217,7 @@ type Jackpot struct {
 	MaxCostMinor int64 `protobuf:"varint,6,opt,name=max_cost_minor,json=maxCostMinor,proto3" json:"max_cost_minor,omitempty"`
 	// One for each tier, in the same order.
 	Pots []*JackpotPot `protobuf:"bytes,7,rep,name=pots,proto3" json:"pots,omitempty"`
-	// The rule that decides the capped tiers, which is 1, 2 or 3. It is 0 if no tier has a cap, and up to v0.5.0.
+	// The rule that decides the capped tiers, which is 1, 2 or 3. It is 0 if no tier has a cap.
 	CapRule       uint32 `protobuf:"varint,8,opt,name=cap_rule,json=capRule,proto3" json:"cap_rule,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1195,9 +1195,8 @@ func (x *JackpotChange) GetPaidMinor() int64 {
 type JackpotPools struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Pools []*JackpotPool         `protobuf:"bytes,1,rep,name=pools,proto3" json:"pools,omitempty"`
-	// If no tier has a display name, the tiers keep theirs, because programs of v0.5.0 do not know them.
-	// Set this to remove them instead. In JSON, an empty display_name implies it. Nodes up to v0.6.0
-	// always remove them, and refuse this field with unknown_field.
+	// If no tier has a display name, the tiers keep theirs.
+	// Set this to remove them instead. In JSON, an empty display_name implies it.
 	RemoveDisplayNames bool `protobuf:"varint,2,opt,name=remove_display_names,json=removeDisplayNames,proto3" json:"remove_display_names,omitempty"`
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache

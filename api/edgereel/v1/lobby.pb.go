@@ -542,8 +542,7 @@ type PlayerRound struct {
 	Partial bool `protobuf:"varint,7,opt,name=partial,proto3" json:"partial,omitempty"`
 	// It is part of paid_minor.
 	Jackpot *JackpotPrize `protobuf:"bytes,8,opt,name=jackpot,proto3" json:"jackpot,omitempty"`
-	// The round's first step, for LookUpStep, and its bet. They are not set if the round is partial,
-	// or if a node of v0.7.0 or older took part in the call.
+	// The round's first step, for LookUpStep, and its bet. They are not set if the round is partial.
 	Session       string `protobuf:"bytes,9,opt,name=session,proto3" json:"session,omitempty"`
 	FirstStep     uint64 `protobuf:"varint,10,opt,name=first_step,json=firstStep,proto3" json:"first_step,omitempty"`
 	Mode          string `protobuf:"bytes,11,opt,name=mode,proto3" json:"mode,omitempty"`

@@ -40,7 +40,7 @@ type Forwarded struct {
 	// token, because the idempotency key must be looked up before any rejection.
 	UnlessDecided string `protobuf:"bytes,7,opt,name=unless_decided,json=unlessDecided,proto3" json:"unless_decided,omitempty"`
 	// A checksum of the shard IDs that the sender routes by. A node with different IDs
-	// rejects the call. v0.1.0 sends 0, which every node accepts.
+	// rejects the call.
 	SlotMap uint32 `protobuf:"fixed32,8,opt,name=slot_map,json=slotMap,proto3" json:"slot_map,omitempty"`
 	// What the caller presented. A voter verifies this itself, and ignores principal,
 	// unless the sender is a voter too.
@@ -1730,7 +1730,7 @@ type MarkReply struct {
 	Founded bool                   `protobuf:"varint,7,opt,name=founded,proto3" json:"founded,omitempty"`
 	Voters  []string               `protobuf:"bytes,8,rep,name=voters,proto3" json:"voters,omitempty"`
 	Config  uint64                 `protobuf:"varint,9,opt,name=config,proto3" json:"config,omitempty"`
-	// The last entry in the responder's log. An older build sends neither field.
+	// The last entry in the responder's log.
 	LastTerm      uint64 `protobuf:"varint,10,opt,name=last_term,json=lastTerm,proto3" json:"last_term,omitempty"`
 	LastIndex     uint64 `protobuf:"varint,11,opt,name=last_index,json=lastIndex,proto3" json:"last_index,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1950,7 +1950,7 @@ type HasRequest struct {
 	MeterVersion uint32                 `protobuf:"varint,3,opt,name=meter_version,json=meterVersion,proto3" json:"meter_version,omitempty"`
 	FuelPerStep  uint64                 `protobuf:"varint,4,opt,name=fuel_per_step,json=fuelPerStep,proto3" json:"fuel_per_step,omitempty"`
 	SeedKey      string                 `protobuf:"bytes,5,opt,name=seed_key,json=seedKey,proto3" json:"seed_key,omitempty"`
-	// Digests of files that the node must have stored. Nodes up to v0.5.0 ignore them.
+	// Digests of files that the node must have stored.
 	Blobs         [][]byte `protobuf:"bytes,6,rep,name=blobs,proto3" json:"blobs,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2561,7 +2561,6 @@ type TalliesReply struct {
 	Shards  []*ShardTallies        `protobuf:"bytes,3,rep,name=shards,proto3" json:"shards,omitempty"`
 	Times   []*EvaluationTimes     `protobuf:"bytes,4,rep,name=times,proto3" json:"times,omitempty"`
 	// The shards that the node read as their leader, whether or not they have the game.
-	// v0.1.0 does not set this.
 	LedShards     []uint32 `protobuf:"varint,5,rep,packed,name=led_shards,json=ledShards,proto3" json:"led_shards,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3047,7 +3046,7 @@ type ReadDirectoryResponse struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Wallets []string               `protobuf:"bytes,1,rep,name=wallets,proto3" json:"wallets,omitempty"`
 	Blocked bool                   `protobuf:"varint,2,opt,name=blocked,proto3" json:"blocked,omitempty"`
-	// The wallet of each lookup digest, or "" if it has none. Nodes up to v0.4.0 omit the list.
+	// The wallet of each lookup digest, or "" if it has none.
 	ByLookup      []string `protobuf:"bytes,5,rep,name=by_lookup,json=byLookup,proto3" json:"by_lookup,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3667,7 +3666,7 @@ func (x *SetCasinoTokenRequest) GetGame() string {
 type SetCasinoTokenResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The casino's token for the player's own token to carry. Only voters can decrypt it, and only
-	// for this wallet. A leader that runs v0.4.0 returns none.
+	// for this wallet.
 	SealedToken   []byte `protobuf:"bytes,1,opt,name=sealed_token,json=sealedToken,proto3" json:"sealed_token,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

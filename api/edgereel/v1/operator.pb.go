@@ -347,7 +347,7 @@ type OperatorGetWalletResponse struct {
 	// The number of times a block has revoked this wallet's tokens. New tokens carry this
 	// number.
 	TokenGeneration uint64 `protobuf:"varint,5,opt,name=token_generation,json=tokenGeneration,proto3" json:"token_generation,omitempty"`
-	// Absent without check_play, and if the shard's leader is too old to know that field.
+	// Absent without check_play.
 	PlayCheck     *PlayCheck `protobuf:"bytes,6,opt,name=play_check,json=playCheck,proto3" json:"play_check,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2126,7 +2126,7 @@ type BlockPlayerRequest struct {
 	// players_without_wallet in the response.
 	AllowUnknownPlayer bool `protobuf:"varint,10,opt,name=allow_unknown_player,json=allowUnknownPlayer,proto3" json:"allow_unknown_player,omitempty"`
 	// Instead of player, up to 100 players who each get this block. Check unconfirmed_players
-	// in the response. Nodes up to v0.5.0 reject such a request.
+	// in the response.
 	Players       []string `protobuf:"bytes,11,rep,name=players,proto3" json:"players,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

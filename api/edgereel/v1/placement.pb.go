@@ -579,7 +579,7 @@ func (x *VoterCandidate) GetShards() []uint32 {
 type GetPlacementRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Asks where a node would vote. The call is refused if that would give one region the quorum
-	// of a group. Nodes up to v0.3.0 refuse this field with unknown_field.
+	// of a group.
 	Candidate     *VoterCandidate `protobuf:"bytes,1,opt,name=candidate,proto3" json:"candidate,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

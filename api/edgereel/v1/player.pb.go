@@ -663,8 +663,7 @@ type PlayRequest struct {
 	GrantId string `protobuf:"bytes,8,opt,name=grant_id,json=grantId,proto3" json:"grant_id,omitempty"`
 	// Optional. A random value of at most 64 bytes that is new for each click and that only
 	// a retry repeats. If the step was played with another request id, the call fails with
-	// key_reused instead of returning that result. It has no effect on the outcome, and is
-	// ignored before ledger version 6. After unknown_field, resend the step without it.
+	// key_reused instead of returning that result. It has no effect on the outcome.
 	RequestId     string `protobuf:"bytes,9,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
