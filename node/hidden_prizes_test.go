@@ -51,7 +51,7 @@ func TestHiddenPrizes(t *testing.T) {
 		for i, hiddenDraws := range []string{"", "", "secret", "harmless"} {
 			c.releasePrizeGame(t, games[i], hiddenDraws)
 		}
-		c.releasePrizeGame(t, honest, "")
+		c.releasePrizeGame(t, honest, "harmless")
 		for _, g := range []prizeGame{games[0], games[2]} { // the second has two steps before its pick
 			loopback.Step(t, g.Manifest.ID, func(t *testing.T) {
 				if s := c.snoop(t, g); len(s.gains()) > 0 {

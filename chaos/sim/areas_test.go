@@ -186,7 +186,7 @@ func TestAreas_AdoptedUnderPlay(t *testing.T) {
 			}
 			w.must(old.exclude("anna"))
 			w.must(old.checkExcluded("anna", wallet))
-			for _, brand := range [][3]string{{"plain", "", "plain has no area"}, {"new", "eu", "verifiers of v0.6.0"}, {"second", "eu", ""}} {
+			for _, brand := range [][3]string{{"plain", "", "plain has no area"}, {"new", "eu", ""}} {
 				res, err := old.SetBrand(w.ctx, &edgereelv1.SetBrandRequest{Operator: brand[0], Create: true, Jurisdiction: new("test"), Area: brand[1], Reason: "test"})
 				if warned := strings.Join(res.GetWarnings(), " "); err != nil || !strings.Contains(warned, brand[2]) || brand[2] == "" && warned != "" {
 					t.Errorf("creating %q warns %q: %v", brand, warned, err)

@@ -11,26 +11,27 @@ import (
 func TestService_LeadsOnlyAtTheFloor(t *testing.T) {
 	newest := registry.SupportedRules()
 	for name, test := range map[string]struct {
-		// others is what the voters b and c report.
-		others [2]int
-		want   uint32
+		// reports is what the voters a, b and c report.
+		reports [3]int
+		want    uint32
 	}{
-		"all allow the newest rules": {[2]int{int(newest), int(newest)}, newest},
-		"one holds the upgrade":      {[2]int{int(newest), registry.MinRules}, registry.MinRules},
-		"one is silent":              {[2]int{int(newest), silent}, registry.MinRules},
-		"a majority is silent":       {[2]int{silent, silent}, 1},
-		"one is older":               {[2]int{int(newest), registry.MinRules - 1}, 1},
-		"one holds an older upgrade": {[2]int{int(newest), 0}, 1},
+		"all allow the newest rules": {[3]int{int(newest), int(newest), int(newest)}, newest},
+		"one holds the upgrade":      {[3]int{int(newest), int(newest), registry.MinRules}, registry.MinRules},
+		"one is silent":              {[3]int{int(newest), int(newest), silent}, registry.MinRules},
+		"nobody responds":            {[3]int{silent, silent, silent}, 1},
+		"one is older":               {[3]int{int(newest), int(newest), registry.MinRules - 1}, 1},
+		"one holds an older upgrade": {[3]int{int(newest), int(newest), 0}, 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				s := newSim(t)
-				s.allowed.Store("b", test.others[0])
-				s.allowed.Store("c", test.others[1])
-				<-time.After(time.Minute)
+				for i, voter := range []string{"a", "b", "c"} {
+					s.allowed.Store(voter, test.reports[i])
+				}
+				<-time.After(15 * time.Second)
 				s.expectRules(test.want)
 				s.allowed.Clear()
-				<-time.After(time.Minute)
+				<-time.After(15 * time.Second)
 				s.expectRules(newest)
 			})
 		})
@@ -60,7 +61,7 @@ func TestService_KeepsItsRulesBesideAHeldVoter(t *testing.T) {
 		s.allowed.Store("c", 0)
 		s.close(leader)
 		s.open(leader)
-		<-time.After(time.Minute)
+		<-time.After(15 * time.Second)
 		op := addKey("acme", 1)
 		op.Person = "root"
 		_, err := s.nodes["edge"].service.Submit(t.Context(), op)

@@ -116,7 +116,7 @@ func (s *sim) open(name string) {
 		cfg.Group, cfg.Members = n.group, n.group.Voters
 		cfg.Rules = func(_ context.Context, voter string) (uint32, error) {
 			switch rules, ok := s.allowed.Load(voter); {
-			case !ok:
+			case !ok, rules == silent && voter == name:
 				return registry.SupportedRules(), nil
 			case rules == silent:
 				return 0, errors.New("no response")

@@ -366,6 +366,7 @@ func TestService_StakeAboveTheLimit(t *testing.T) {
 func TestService_RaisesTheMeter(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d := newDesk(t)
+		d.shard.away.Store(true)
 		d.founded()
 		have := d.shard.builds(d.game.ID)
 		early := have.Live
@@ -373,7 +374,9 @@ func TestService_RaisesTheMeter(t *testing.T) {
 		d.shard.apply(t, &wallet.Release{
 			Game: d.game.ID, RegistrySeq: d.ledger.State().AllDesired()[0].Seq, Enabled: true, Live: early,
 			MinStakeMinor: have.MinStakeMinor, MaxStakeMinor: have.MaxStakeMinor,
+			StakeLimits: []wallet.StakeLimit{{Currency: "IDR", MinStakeMinor: have.MinStakeMinor, MaxStakeMinor: 50_000_000}},
 		})
+		d.shard.away.Store(false)
 		<-time.After(3 * time.Second)
 		if n := d.shard.ordered(); n != 1 {
 			t.Errorf("%d orders at a shard whose voters may be older", n-1)
