@@ -28,9 +28,14 @@ func TestService_LeadsOnlyAtTheFloor(t *testing.T) {
 				for i, voter := range []string{"a", "b", "c"} {
 					s.allowed.Store(voter, test.reports[i])
 				}
+				if test.reports[2] == silent {
+					s.close("c") // or it could lead
+				}
 				<-time.After(15 * time.Second)
 				s.expectRules(test.want)
-				s.allowed.Clear()
+				if s.allowed.Clear(); s.nodes["c"] == nil {
+					s.open("c")
+				}
 				<-time.After(15 * time.Second)
 				s.expectRules(newest)
 			})

@@ -69,7 +69,7 @@ func (e *editing) apply() *Refusal {
 		return r
 	}
 	switch op := e.op; {
-	case op.usesReview() && !e.AtLedger6():
+	case op.usesReview() && e.rules < actorRules:
 		return invalid("reviews of releases need ledger version 6")
 	case op.Found != nil:
 		return e.found(op.Found)

@@ -22,10 +22,10 @@ const (
 // the same state change, so the log cannot miss one. The first operation under actorRules
 // also copies in the history that earlier releases kept.
 func (e *editing) record(before *State) {
-	if !e.AtLedger6() {
+	if e.rules < actorRules {
 		return
 	}
-	if !before.AtLedger6() {
+	if before.rules < actorRules {
 		e.log = e.log.with(before.history()...)
 	}
 	op := e.op

@@ -71,14 +71,6 @@ func (s *State) Rules() uint32 { return uint32(s.rules) }
 // Activated reports whether the state needs no newer rules from this build.
 func (s *State) Activated() bool { return s.rules >= newestRules }
 
-// AtLedger6 reports whether the rules that came with ledger version 6 are active. From
-// then on, no voter of the registry can run v0.2.0.
-func (s *State) AtLedger6() bool { return s.rules >= actorRules }
-
-// KnowsTenants reports whether every voter of the registry tells the tenants of tokens apart.
-// That was released together with RTP alarms.
-func (s *State) KnowsTenants() bool { return s.rules >= alarmRules }
-
 // checkPerson rejects a name that contains invisible characters or mixes alphabets
 // within a word, because it could be mistaken for another name. The check depends on
 // Unicode tables, which differ between builds, so it runs before the operation enters
