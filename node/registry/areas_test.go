@@ -9,11 +9,14 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
+// areaRules are the first rules with areas.
+const areaRules = 7
+
 func TestOperator_KeepsItsArea(t *testing.T) {
 	state, ops := NewState(), 0
 	apply := func(op Op) *Refusal {
 		ops++
-		op.Version, op.ID, op.Person = op.rulesNeeded(), fmt.Sprint("op-", ops), "ann"
+		op.Version, op.ID, op.Person = areaRules, fmt.Sprint("op-", ops), "ann"
 		next, res := state.Apply(&op)
 		state = next
 		return res.Refusal

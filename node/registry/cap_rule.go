@@ -16,13 +16,6 @@ type SwitchCaps struct {
 	Rule uint8 `json:"rule,omitempty"`
 }
 
-func (op *SwitchCaps) rulesNeeded() int {
-	if op.Rule != 0 {
-		return equalShareRules
-	}
-	return capRules
-}
-
 // CapRule returns the rule of capped jackpot tiers. An upgraded cluster keeps its rule until
 // rules 9 or [SwitchCaps].
 func (s *State) CapRule() uint8 {

@@ -8,9 +8,6 @@ import (
 	"slices"
 )
 
-// languageRules added the operators' language files.
-const languageRules = 6
-
 const (
 	// maxOperatorLanguages and maxOperatorLanguageBytes limit an operator's compressed files.
 	maxOperatorLanguages     = 32

@@ -134,41 +134,6 @@ func (op *Op) Encode() ([]byte, error) {
 	return b, nil
 }
 
-// rulesNeeded returns the first version of the rules that has all the fields in use.
-func (op *Op) rulesNeeded() int {
-	switch {
-	case op.followsAreaRestore():
-		return areaRestoreRules
-	case op.SwitchDraws != nil:
-		return drawRules
-	case op.Place != nil && op.Place.Next.Areas != nil:
-		return areaRules
-	case op.Revise != nil && op.Revise.Against != "":
-		return compareRules
-	case op.Revise != nil:
-		return revisionRules
-	case op.SwitchCaps != nil:
-		return op.SwitchCaps.rulesNeeded()
-	case op.AwardPot != nil && needsCapRules(op.AwardPot.Claims):
-		return capRules
-	case op.PutLanguage != nil:
-		return languageRules
-	case op.ReserveGrant != nil || op.ReleaseGrant != nil, op.CountPots != nil || op.AwardPot != nil || op.AdjustPot != nil:
-		return pinRules
-	case op.usesAlarms():
-		return alarmRules
-	case op.PutOperator != nil:
-		return op.PutOperator.rulesNeeded()
-	case op.Actor != "" || op.Note != nil || op.RequireTokens != nil || op.Place != nil:
-		return actorRules
-	case op.usesReview():
-		return actorRules
-	case op.Overtake != nil || op.Trust != nil:
-		return 2
-	}
-	return firstRules
-}
-
 // sum returns a digest of the operation. It ignores AtMS and Version, because the
 // leader sets them again on each retry.
 func (op *Op) sum() Digest {

@@ -90,30 +90,6 @@ func (s *State) allOperatorBytes() (size int) {
 	return size
 }
 
-func rulesOfProfile(profile *wallet.Operator) int {
-	switch version := wallet.VersionOf(profile); {
-	case version >= 11:
-		return areaRestoreRules
-	case version == 10:
-		return equalShareRules
-	case version == 9:
-		return capRules
-	case version == 8:
-		return pinRules
-	case version == 7:
-		return alarmRules
-	}
-	return actorRules
-}
-
-func (op *PutOperator) rulesNeeded() int {
-	profile, err := wallet.DecodeOperator(op.Profile)
-	if err != nil {
-		return actorRules // every build refuses it
-	}
-	return rulesOfProfile(profile)
-}
-
 // describe completes the audit event of an applied operation.
 func (op *PutOperator) describe(event *Event) {
 	if profile, err := wallet.DecodeOperator(op.Profile); err == nil {

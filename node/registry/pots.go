@@ -38,7 +38,7 @@ func (s *State) Jackpots() jackpot.Book { return s.pots.Book }
 // leave the state's sequence number and the audit log alone, and so wake no listener.
 func (s *State) applyToPots(op *Op) (*State, Result) {
 	res := Result{Seq: s.seq, Refusal: op.check()}
-	if s.rules < op.rulesNeeded() {
+	if s.rules < op.potRules() {
 		res.Refusal = refuse(CodeWrongState, "Retry once every voter runs this version.", "the registry follows older rules")
 	}
 	if res.Refusal != nil {
@@ -91,6 +91,17 @@ func (s *State) openBook(op *Op) (jackpot.Book, error) {
 		book = book.Reconciled(s.Operator)
 	}
 	return book.Open(count.Opens, count.Reports, op.AtMS)
+}
+
+// potRules returns the first rules that have all the fields that CountPots or AwardPot uses.
+func (op *Op) potRules() int {
+	switch {
+	case op.followsAreaRestore():
+		return areaRestoreRules
+	case op.AwardPot != nil && needsCapRules(op.AwardPot.Claims):
+		return capRules
+	}
+	return pinRules
 }
 
 // followsAreaRestore reports whether an operation has a report from a shard of a restored area.

@@ -49,7 +49,6 @@ const (
 
 	equalShareRules = 7
 	compareRules    = 7
-	areaRules       = 7
 
 	roomRules        = 8
 	areaRestoreRules = 8

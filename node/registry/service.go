@@ -397,9 +397,6 @@ func (s *Service) commit(ctx context.Context, op *Op, rules int) (Result, string
 	}
 	stamped := *op
 	stamped.AtMS, stamped.Version, stamped.Person = s.cfg.Now().UnixMilli(), rules, person.Tidy(op.Person)
-	if stamped.Version < op.rulesNeeded() {
-		return Result{}, "", &consensus.Error{Effect: wallet.NotAppliedRetryable, Code: consensus.CodeUnavailable, Err: errors.New("a voter runs a build that does not know this operation")}
-	}
 	// Check the name again, because the node that forwarded it may have other Unicode tables.
 	if r := checkPerson(stamped.Person); r != nil {
 		return Result{Seq: s.State().Seq(), Refusal: r}, "", nil //nolint:nilerr // the refusal is part of the result

@@ -32,8 +32,6 @@ func (p *pushed) finish(ctx context.Context, r *registry.Release) error {
 	case last.GetPassed():
 	case report == nil:
 		last.Failures = []string{r.History[len(r.History)-1].Reason}
-	case report.Verdict == gate.Unproved && !r.Unproved:
-		last.Failures = append(review.Failures(report), "an approver can accept open points only after the cluster's upgrade is activated; push again then")
 	default:
 		last.Failures = review.Failures(report)
 	}

@@ -20,7 +20,6 @@ const (
 )
 
 // Verdict stores the report of a draft, and returns the operation that records its result.
-// A draft without a Check predates ledger version 6, and is rejected if it is unproved.
 func Verdict(store *blobs.Store, draft *registry.Release, report *gate.Report) (registry.Op, error) {
 	text, err := report.JSON()
 	if err != nil {
@@ -31,9 +30,7 @@ func Verdict(store *blobs.Store, draft *registry.Release, report *gate.Report) (
 		return registry.Op{}, err
 	}
 	v := &registry.Verdict{Game: draft.Game, Version: draft.Version, Attempt: draft.Attempt, Passed: report.Verdict == gate.Pass, Report: digest}
-	if draft.Check != nil {
-		v.Unproved, v.Wrong = report.Verdict == gate.Unproved, !report.EngineFailed() && slices.ContainsFunc(report.Failures(), showsWrong)
-	}
+	v.Unproved, v.Wrong = report.Verdict == gate.Unproved, !report.EngineFailed() && slices.ContainsFunc(report.Failures(), showsWrong)
 	return registry.Op{Person: draft.Pusher, Reason: reason(report), Verdict: v}, nil
 }
 
