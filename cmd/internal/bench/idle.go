@@ -15,7 +15,7 @@ import (
 
 // IdleConfig describes a measurement of three idle nodes.
 type IdleConfig struct {
-	// Binary is the path of an edgereel binary, v0.2.0 or later.
+	// Binary is the path of an edgereel binary.
 	Binary string
 	// Shards is the plan's setting. 0 selects the binary's default.
 	Shards           int

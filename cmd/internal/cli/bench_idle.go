@@ -10,7 +10,7 @@ import (
 )
 
 type benchIdle struct {
-	Binary  string  `help:"Measure another Edgereel binary, v0.2.0 or later." placeholder:"FILE" type:"existingfile"`
+	Binary  string  `help:"Measure another Edgereel binary." placeholder:"FILE" type:"existingfile"`
 	Shards  int     `help:"Number of shards (default: that of the binary's cluster init)." placeholder:"N"`
 	WarmUp  float64 `help:"Seconds to wait for leaders to move to their home regions (default ${default})." default:"25" placeholder:"N"`
 	Seconds float64 `help:"How long to measure (default ${default})." default:"30" placeholder:"N"`
@@ -24,7 +24,7 @@ waking a process costs less on a busy CPU.
 
 Examples:
   edgereel bench idle --shards 48
-  edgereel bench idle --binary ./edgereel-v0.2.0 --json`
+  edgereel bench idle --binary ./edgereel-v0.8.0 --json`
 }
 
 // Run runs the benchmark and prints the results.

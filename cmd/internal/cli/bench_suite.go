@@ -40,7 +40,7 @@ The exit code is 0 even if a result is worse, and 1 if a benchmark fails.
 Examples:
   edgereel bench --save before.json
   edgereel bench --compare before.json
-  edgereel bench --against ./edgereel-v0.2.0 --only spins,consensus`
+  edgereel bench --against ./edgereel-v0.8.0 --only spins,consensus`
 }
 
 // Run runs the suite and prints the results.
