@@ -228,7 +228,6 @@ func (g *Group) View(fn func(*wallet.Shard)) { g.machine.view(fn) }
 // Status describes a replica's Raft and ledger state.
 type Status struct {
 	Shard        uint32
-	Home         string
 	Leader       string
 	Term         uint64
 	LastIndex    uint64
@@ -241,7 +240,7 @@ type Status struct {
 // Status returns this replica's current state.
 func (g *Group) Status() Status {
 	st := Status{
-		Shard: g.cfg.Shard, Home: g.home(), Leader: g.Leader(), Term: g.raft.CurrentTerm(),
+		Shard: g.cfg.Shard, Leader: g.Leader(), Term: g.raft.CurrentTerm(),
 		LastIndex: g.raft.LastIndex(), CommitIndex: g.raft.CommitIndex(), AppliedIndex: g.raft.AppliedIndex(),
 		Voters: g.Voters(),
 	}

@@ -224,13 +224,6 @@ func (s *Stream) Step() *Draws {
 	return &s.d
 }
 
-// Clone returns an independent stream that yields the same future values as s.
-func (s *Stream) Clone() *Stream {
-	c, keyed := *s, *s.d.stream
-	c.d.stream, c.d.log = &keyed, nil
-	return &c
-}
-
 // Words fills the slice with the next 32-bit words of the stream.
 func (s *Stream) Words(to []uint32) {
 	for i := range to {

@@ -19,7 +19,7 @@ func TestImports_DrawLikeDraws(t *testing.T) {
 	m := load(t, newGuest(body, i32c(16384+32), i32c(16384+32), i32c(n), call(1),
 		i32c(16384+32+4*n), roll(bound-1<<32), []byte{0x36, 2, 0}, answer(0, 1, 0, 0, 4*n+4), ret(32+4*n+4)).build(t))
 	stream := gamelogic.NewStream([32]byte{5}, m.Digest(), 0)
-	reference := stream.Clone()
+	reference := gamelogic.NewStream([32]byte{5}, m.Digest(), 0)
 	for i := range 200 {
 		draws := reference.Step()
 		if err := draws.Claim(m.Digest()); err != nil {

@@ -221,7 +221,7 @@ func (n *Node) startCanary() error {
 
 func (n *Node) distribution() catalog.Distribution {
 	return catalog.Distribution{
-		Config: &n.cfg, Replicas: n.replicas, Roster: n.roster, Peers: n.peers, Releases: n.releases, Blobs: n.blobs, Now: n.now,
+		Config: &n.cfg, Roster: n.roster, Peers: n.peers, Releases: n.releases, Blobs: n.blobs, Now: n.now,
 		Placement: n.placement.Now,
 	}
 }

@@ -164,7 +164,7 @@ func (n *Node) newLeaderService(r *replica.Replica, keys *keyfiles.Keeper) (serv
 	service = leader.New(leader.Config{
 		Node: n.cfg.Node, Shard: r.Shard, Group: r.Group, Journal: r.Journal, FindKeys: keys.Find, Modules: n.releases, PreviewDraws: n.opts.PreviewDraws,
 		Seeds: n.keys, Directory: n.keys, Metrics: n.tel.Metrics, Now: time.Now, ClusterNow: n.clock.Now, Rand: n.opts.Rand, Logger: n.log,
-		MaxStakeMinor: n.cfg.Limits.MaxStakeMinor, Freeze: r.Group.Freeze, ConfirmClocks: r.Group.ConfirmClocks, FarthestRTT: n.farthestRTT,
+		Freeze: r.Group.Freeze, ConfirmClocks: r.Group.ConfirmClocks, FarthestRTT: n.farthestRTT,
 		Tokens: n.keys, ByToken: n.approvals().ByToken, CasinoWallet: n.casinoWallet, OpenIdentity: n.keys.OpenIdentity,
 		Backlogged: r.Group.Backlogged, MaxWait: func() time.Duration { return time.Duration(n.maxWait.Load()) },
 		Fetch: n.releases.Want, Times: n.times, Suspended: n.alarms.Suspended, ReplacedBy: n.fence.ReplacedBy,

@@ -87,7 +87,6 @@ func (s *Store) openLog() error {
 	s.log = l
 	r := l.Report()
 	s.report.Torn += r.Torn
-	s.report.Records += r.Records
 	s.report.Notes = append(s.report.Notes, r.Notes...)
 	return nil
 }

@@ -30,7 +30,6 @@ type loaded struct {
 	identity identity
 	marks    map[string][]byte
 	groups   map[uint32]*loadedGroup
-	records  int
 	torn     bool
 	pageSize uint32
 }
@@ -148,7 +147,6 @@ func (l *loaded) visitLog(id uint32, g *loadedGroup, key, value []byte) error {
 	if _, err := decodeLog(value, id, index); err != nil {
 		return damaged(id, index, err)
 	}
-	l.records++
 	if n := len(g.runs); n > 0 && g.runs[n-1].last+1 == index {
 		g.runs[n-1].last = index
 	} else {

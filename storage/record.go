@@ -15,7 +15,6 @@ import (
 
 // Versions and sizes of the records in node.db; FORMAT.md lists the offsets.
 const (
-	formatVersion   = 1
 	logVersion      = 1
 	logHeaderSize   = 34
 	maxRecordBytes  = 64 << 20

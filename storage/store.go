@@ -207,7 +207,6 @@ func (e *foreignNodeError) Owner() string { return e.owner }
 
 func (s *Store) adopt(l *loaded) (dirty []*Group) {
 	s.identity, s.marks, s.diskMarks = l.identity, l.marks, l.marks
-	s.report.Records = l.records
 	if l.torn {
 		s.note(1, "torn unacknowledged transaction dropped", "file", nodeFileName)
 	}

@@ -254,7 +254,6 @@ func (c *Conn) hasRTT() bool { return hasRTT(c.quic.ConnectionStats()) }
 type ConnStats struct {
 	MinRTT, SmoothedRTT      time.Duration
 	PacketsSent, PacketsLost uint64
-	BytesSent, BytesReceived uint64
 }
 
 // Stats returns the connection's statistics.
@@ -263,7 +262,6 @@ func (c *Conn) Stats() ConnStats {
 	return ConnStats{
 		MinRTT: s.MinRTT, SmoothedRTT: s.SmoothedRTT,
 		PacketsSent: s.PacketsSent, PacketsLost: s.PacketsLost,
-		BytesSent: s.BytesSent, BytesReceived: s.BytesReceived,
 	}
 }
 

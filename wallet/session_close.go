@@ -27,9 +27,8 @@ func (o *CloseSession) decode(r *reader) {
 
 // ClosingSession holds the data that a proposer needs to reveal a session's seed.
 type ClosingSession struct {
-	Sealed     []byte
-	KeyID      string
-	Commitment Hash
+	Sealed []byte
+	KeyID  string
 }
 
 // PrepareClose returns the session's encrypted seed, which the caller must decrypt and
@@ -55,7 +54,7 @@ func (s *Shard) PrepareClose(wallet ID, number uint64) (ClosingSession, *Result,
 		return ClosingSession{}, nil, refuse(CodeRoundOpen, "round %s is open: finish it first", Ref{wallet, ses.round.number})
 	}
 	f := ses.fixedPart()
-	return ClosingSession{Sealed: slices.Clone(f.sealed), KeyID: f.keyID, Commitment: f.commitment}, nil, nil
+	return ClosingSession{Sealed: slices.Clone(f.sealed), KeyID: f.keyID}, nil, nil
 }
 
 func (o *CloseSession) apply(s *Shard) (*Result, error) {

@@ -38,8 +38,6 @@ const (
 // Fault describes a kind of fault that a scenario can inject.
 type Fault struct {
 	Name string
-	// Does describes the fault in one sentence.
-	Does string
 	// Lasts is true if the fault has a duration, and false if it is instantaneous.
 	Lasts bool
 	// Link is true for a network fault. Such a fault affects the traffic between the
@@ -124,7 +122,7 @@ func Faults() map[string]*Fault {
 	faults := map[string]*Fault{}
 	for _, entry := range faultcatalog.For(faultcatalog.Run) {
 		f := properties[entry.Name]
-		f.Does, f.Levels = entry.Description, levelsOf(entry)
+		f.Levels = levelsOf(entry)
 		faults[entry.Name] = &f
 	}
 	return faults

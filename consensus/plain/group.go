@@ -214,14 +214,13 @@ func (g *Group) Hello(from consensus.Hello) consensus.Hello { return g.replica.H
 // Status describes a replica's Raft state.
 type Status struct {
 	Leader       string
-	Term         uint64
 	CommitIndex  uint64
 	AppliedIndex uint64
 }
 
 // Status returns this replica's current state.
 func (g *Group) Status() Status {
-	return Status{Leader: g.Leader(), Term: g.raft.CurrentTerm(), CommitIndex: g.raft.CommitIndex(), AppliedIndex: g.raft.AppliedIndex()}
+	return Status{Leader: g.Leader(), CommitIndex: g.raft.CommitIndex(), AppliedIndex: g.raft.AppliedIndex()}
 }
 
 // Snapshot takes a snapshot now, whatever the thresholds say.

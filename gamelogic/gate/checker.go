@@ -199,7 +199,7 @@ func (c *checker) skip(s Stage, name, why string) {
 }
 
 func (c *checker) hostConfig() gamelogic.HostConfig {
-	return gamelogic.HostConfig{Allow: [][32]byte{c.digest}, CompileCacheDir: c.cfg.CompileCacheDir, Diagnose: true}
+	return gamelogic.HostConfig{Allow: [][32]byte{c.digest}, Diagnose: true}
 }
 
 func (c *checker) progress(s Stage, done, total uint64) {

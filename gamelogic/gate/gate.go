@@ -72,8 +72,6 @@ type Config struct {
 	// Workers is the number of parallel workers; 0 means GOMAXPROCS. It does not
 	// affect the report.
 	Workers int
-	// CompileCacheDir keeps compiled code between runs; empty means none.
-	CompileCacheDir string
 	// Progress, if not nil, is called with the progress of the current stage. Calls
 	// are serialized. The unit depends on the stage, and total may grow.
 	Progress func(stage Stage, done, total uint64)

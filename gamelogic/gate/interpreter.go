@@ -90,7 +90,7 @@ func (c *checker) interpreted(ctx context.Context) (err error) {
 		return nil
 	}
 	cfg := c.hostConfig()
-	cfg.Interpreter, cfg.CompileCacheDir = true, ""
+	cfg.Interpreter = true
 	host, err := gamelogic.NewHost(ctx, cfg)
 	if err != nil {
 		return err

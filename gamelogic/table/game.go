@@ -125,9 +125,6 @@ func (g *Game) Manifest() *gamelogic.Manifest { return g.manifest }
 // Source returns the name of the format that the table was imported from.
 func (g *Game) Source() string { return g.source }
 
-// Format returns the version of the file's format.
-func (g *Game) Format() int { return g.format }
-
 // HoldsWins reports whether a winning round stays open until ActionCollect.
 func (g *Game) HoldsWins() bool {
 	_, ok := g.manifest.Action(ActionCollect)

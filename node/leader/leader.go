@@ -61,8 +61,6 @@ type Journal interface {
 	Get(seq uint64) (journal.Record, error)
 	// Scan calls fn for the records of a range in order.
 	Scan(from, to uint64, fn func(journal.Record) error) error
-	// Last returns the last sequence and the chain hash after it.
-	Last() (seq uint64, hash [32]byte)
 }
 
 // Metrics receives the leader's game metrics.
@@ -87,8 +85,6 @@ type Config struct {
 	Now       func() time.Time
 	Rand      io.Reader
 	Logger    *slog.Logger
-	// MaxStakeMinor bounds the stakes of games enabled here.
-	MaxStakeMinor int64
 	// Fetch requests a module that a round needs and this node lacks. The proposer
 	// waits for it, so it must not block.
 	Fetch func(digest wallet.Hash)

@@ -144,8 +144,6 @@ func (s *State) KeyOf(id string) (studio string, key Key, ok bool) {
 type Build struct {
 	Version      string
 	Digest       Digest
-	Kind         string
-	Profile      string
 	MeterVersion uint16
 	FuelPerStep  uint64
 	// StakeMultipleMinor is the minimum stake. All stakes must be multiples of it.
@@ -213,7 +211,7 @@ func (s *State) AllDesired() []Desired {
 
 func build(r *Release) *Build {
 	return &Build{
-		Version: r.Version, Digest: r.Module, Kind: r.Kind, Profile: r.Profile,
+		Version: r.Version, Digest: r.Module,
 		MeterVersion: r.MeterVersion, FuelPerStep: r.FuelPerStep, StakeMultipleMinor: r.StakeMultipleMinor, Modes: r.Modes,
 	}
 }

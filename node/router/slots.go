@@ -10,9 +10,6 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// SlotMapVersion is the version of the algorithm that assigns slots to shards.
-const SlotMapVersion = 1
-
 // Shard holds the routing information for one wallet shard.
 type Shard struct {
 	ID uint32

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"log/slog"
 	"slices"
 	"time"
 
@@ -20,7 +19,6 @@ const transferTimeout = 30 * time.Second
 // pack, and distinguishes an outage from data loss.
 type archiveClient struct {
 	lifetime context.Context
-	logger   *slog.Logger
 	shape    segmentShape
 	index    *segmentIndex
 	table    *segmentTable

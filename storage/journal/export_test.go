@@ -104,7 +104,6 @@ func (a *archiveClient) find(refs []SegmentRef) (found Ranges) {
 		if next := archiveFolder(a.shape.number(ref.First)); next != folder {
 			var err error
 			if names, err = a.list(a.lifetime, ref.First); err != nil {
-				a.logger.Warn("cannot list the archive", "shard", a.shape.shard, "error", err)
 				break
 			}
 			folder = next

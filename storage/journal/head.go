@@ -149,7 +149,7 @@ func (h *journalHead) seal(a *activeSegment) error {
 	h.mu.Lock()
 	h.table.addSealed(sealedSegment{SegmentRef{t.first, t.last, t.digest, size}, t.before, t.after})
 	h.active = nil
-	h.unsynced = append(h.unsynced, unsyncedSegment{a.file, a.first, size, a.synced})
+	h.unsynced = append(h.unsynced, unsyncedSegment{a.file, a.synced})
 	behind := len(h.unsynced)
 	h.mu.Unlock()
 	if behind >= kickBehind {

@@ -233,7 +233,7 @@ func (l *loading) again(s sealedSegment) error {
 	if err != nil {
 		return err
 	}
-	l.unsynced = append(l.unsynced, unsyncedSegment{f, s.ref.First, s.ref.Bytes, 0})
+	l.unsynced = append(l.unsynced, unsyncedSegment{f, 0})
 	b := make([]byte, s.ref.Bytes)
 	if _, err = f.ReadAt(b, 0); err == nil {
 		_, err = f.WriteAt(b, 0)
@@ -321,7 +321,6 @@ func (ld *journalLoader) loadActive(first uint64, mark syncMark) (a *activeSegme
 // unsynced part, because after a failed fsync the kernel may consider those pages
 // clean and never write them to disk.
 func (ld *journalLoader) cutTorn(a *activeSegment, b []byte, synced int64) error {
-	ld.status.countRecords(len(a.offsets))
 	if size := int64(len(b)); size > a.end {
 		ld.torn(a.next(), a.end, size)
 		if err := truncate(a.file, a.end); err != nil {

@@ -50,7 +50,7 @@ func newJournal(cfg Config) *Journal {
 		installing: make(chan struct{}, 1),
 	}
 	j.archive = &archiveClient{
-		lifetime: j.lifetime, logger: cfg.Logger, shape: j.shape, index: j.index, table: j.table,
+		lifetime: j.lifetime, shape: j.shape, index: j.index, table: j.table,
 		segments: archive, packs: packs,
 	}
 	j.origin = &originClient{

@@ -80,13 +80,6 @@ func (st *journalStatus) note(torn int, msg string, args ...any) {
 	st.report.Add(torn, msg, args...)
 }
 
-// countRecords adds recovered records to the report.
-func (st *journalStatus) countRecords(n int) {
-	st.mu.Lock()
-	defer st.mu.Unlock()
-	st.report.Records += n
-}
-
 // currentReport implements [Journal.Report].
 func (st *journalStatus) currentReport() disk.Report {
 	st.mu.Lock()

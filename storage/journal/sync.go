@@ -22,8 +22,6 @@ const (
 // because only an fsync on the same descriptor reports all earlier write errors.
 type unsyncedSegment struct {
 	file   disk.File
-	first  uint64
-	size   int64
 	synced int64 // bytes that were synced before it was sealed
 }
 
@@ -137,7 +135,7 @@ func (h *journalHead) lose(keep int64) {
 	h.mu.Lock()
 	files := h.unsynced
 	if a := h.active; a != nil {
-		files = append(files[:len(files):len(files)], unsyncedSegment{a.file, a.first, a.end, a.synced})
+		files = append(files[:len(files):len(files)], unsyncedSegment{a.file, a.synced})
 	}
 	h.mu.Unlock()
 	for _, s := range files {

@@ -53,14 +53,6 @@ type Config struct {
 	FS       disk.FS          // if nil, the directory Dir is used
 }
 
-// Report describes the verification and recovery done on open.
-type Report struct {
-	Torn     int      // dropped torn tails, which were never acknowledged
-	Notes    []string // log lines about what was dropped
-	Segments int      // segments read
-	Records  int      // records whose checksum was verified
-}
-
 // Log stores the Raft logs of all of a node's groups in shared segment files.
 //
 // The writer goroutine owns the fields marked below, segment.live and Group.disk, and
@@ -69,7 +61,7 @@ type Report struct {
 type Log struct {
 	cfg       Config
 	owner     [ownerSize]byte
-	report    Report
+	report    disk.Report
 	wake      chan struct{} // signals pending requests or shutdown
 	sweepWake chan struct{} // signals that dead is not empty
 	carryWake chan struct{} // signals that carrySegment is set
@@ -194,7 +186,7 @@ func (l *Log) Group(id uint32) *Group {
 }
 
 // Report returns the results of the recovery done by Open.
-func (l *Log) Report() Report { return l.report }
+func (l *Log) Report() disk.Report { return l.report }
 
 // Lag returns the age of the oldest pending write and the p99 latency of recent
 // writes.

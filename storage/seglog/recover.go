@@ -162,7 +162,6 @@ func (s *scan) segment(i int) error {
 	if err != nil {
 		return err
 	}
-	s.log.report.Segments++
 	off := int64(sectorBytes)
 	for off < seg.size {
 		bh, err := seg.head.decodeBatchHead(b[off:], off)
@@ -255,7 +254,6 @@ func (s *scan) op(seg *segment, base int64, o op) error {
 	for i, r := range o.records {
 		places[i] = loc{segment: seg.id(), offset: uint32(base) + r.at, length: r.length}
 	}
-	l.report.Records += len(places)
 	switch o.kind {
 	case opAppend:
 		l.place(g, o.after, o.records[0].index, places)

@@ -32,7 +32,6 @@ type Config struct {
 	Regions    []string
 	Nodes      []int
 	Shards     int
-	Raft       config.Raft
 	// Faults enables fault injection, which requires a binary built with -tags faults.
 	Faults bool
 	// RTPMargin sets limits.rtp_margin in node.yaml. If it is empty, the setting is
@@ -59,8 +58,6 @@ type Config struct {
 	SeamlessWallets []config.SeamlessWallet
 	// GamesURL sets browser.games_url in node.yaml.
 	GamesURL string
-	// Traffic sets traffic in node.yaml.
-	Traffic config.Traffic
 	// Backup sets backup in node.yaml.
 	Backup config.Backup
 	// Rand is the source of randomness for the link proxy.

@@ -70,8 +70,6 @@ func (c *Cluster) files() error {
 	cfg := config.Config{
 		Operators: []config.Operator{{ID: operatorName, Jurisdiction: "test", Area: target.AreaOf(c.cfg.Regions[0])}},
 		Approvals: config.ApprovalsByName, // without a choice, an upgraded cluster would not activate by itself
-		Raft:      c.cfg.Raft,
-		Traffic:   c.cfg.Traffic,
 		Backup:    c.cfg.Backup,
 		Browser:   config.Browser{GamesURL: c.cfg.GamesURL},
 		Limits:    config.Limits{RTPMargin: c.cfg.RTPMargin},

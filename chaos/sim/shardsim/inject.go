@@ -37,7 +37,6 @@ type Injected struct {
 	// Lost is the number of shards that lost their leader. A shard counts if its Raft
 	// term increased, even if the previous leader was re-elected.
 	Lost     int
-	At       time.Time
 	Recovery time.Duration
 }
 
@@ -57,7 +56,7 @@ func (c *Cluster) Inject(f Fault) (Injected, error) {
 	}
 	target := c.target(f)
 	terms := c.terms()
-	done := Injected{Fault: f, Node: target.name, At: time.Now()}
+	done := Injected{Fault: f, Node: target.name}
 	for shard := range c.shards() {
 		if m := c.leader(shard); m == target {
 			done.Led++

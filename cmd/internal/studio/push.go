@@ -23,7 +23,6 @@ import (
 type Parcel struct {
 	Pushed  client.Pushed
 	Release dsse.Release
-	KeyID   string
 	// Notes are lines about the front end for the studio to read.
 	Notes []string
 
@@ -84,12 +83,11 @@ func Pack(ctx context.Context, modulePath, sheetPath, rulesPath, frontEndPath, s
 	if err != nil {
 		return nil, err
 	}
-	public, _ := key.Public().(ed25519.PublicKey)
 	pushed := client.Pushed{Module: file.content, Envelope: envelope, ParSheet: sheet, FrontEnd: frontEnd.Zip}
 	if file.table != nil {
 		pushed.ModuleFile = file.table
 	}
-	return &Parcel{Pushed: pushed, Release: r, KeyID: dsse.KeyID(public), Notes: frontEnd.Notes, file: file}, nil
+	return &Parcel{Pushed: pushed, Release: r, Notes: frontEnd.Notes, file: file}, nil
 }
 
 func withRules(sheet []byte, rulesPath string, manifest *gamelogic.Manifest) ([]byte, error) {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"net"
 	"sync"
 	"time"
@@ -61,8 +60,6 @@ type Config struct {
 	// Peers are the mesh addresses of the other nodes by name.
 	Peers map[string]string
 	Now   func() time.Time
-	// Logger may be nil, which disables logging.
-	Logger *slog.Logger
 }
 
 // again is the delay between probes of a peer. linger is how long Look keeps
@@ -77,7 +74,7 @@ const (
 // peers are reported in the result, not as an error.
 func Look(ctx context.Context, cfg Config) (map[string]Peer, error) {
 	endpoint, err := transport.NewEndpoint(transport.EndpointConfig{
-		PacketConn: cfg.Conn, Credentials: cfg.Credentials, Accept: transport.MeshALPNs(), Now: cfg.Now, Logger: cfg.Logger,
+		PacketConn: cfg.Conn, Credentials: cfg.Credentials, Accept: transport.MeshALPNs(), Now: cfg.Now,
 	})
 	if err != nil {
 		return nil, errors.Join(err, cfg.Conn.Close())
@@ -92,7 +89,7 @@ func Look(ctx context.Context, cfg Config) (map[string]Peer, error) {
 	if err != nil {
 		return nil, errors.Join(err, endpoint.Close())
 	}
-	if l.calls, err = transport.NewRPC(transport.RPCConfig{Mesh: mesh, Handler: l.serve, Logger: cfg.Logger}); err != nil {
+	if l.calls, err = transport.NewRPC(transport.RPCConfig{Mesh: mesh, Handler: l.serve}); err != nil {
 		return nil, errors.Join(err, mesh.Close(), endpoint.Close())
 	}
 	looking, end := context.WithCancel(ctx)

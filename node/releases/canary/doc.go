@@ -27,9 +27,9 @@
 //
 // The tests are repeated as rounds accumulate. As in sequential analysis, each
 // repetition is called a look and spends part of the false-alarm budget. Look j at a
-// mode spends Alpha / modes / (j (j+1)), half on the return and half on the classes,
+// mode spends alpha / modes / (j (j+1)), half on the return and half on the classes,
 // in two-sided tests. The total probability of a false alarm for a canary is therefore
-// at most Alpha (1e-4 by default), apart from an error of a few per cent in the
+// at most alpha (1e-4), apart from an error of a few per cent in the
 // estimated tails.
 //
 // The first look is due when a mode reaches 1,000 rounds, and another each time the
@@ -45,7 +45,7 @@
 //
 // The watcher sees only rounds that have been played. It cannot detect a module that
 // is built to misbehave after the canary phase; that is the job of the release check.
-// Evaluation times depend on the machine, so Alpha does not cover them. Instead, three
+// Evaluation times depend on the machine, so alpha does not cover them. Instead, three
 // checks a minute apart must find the canary too slow.
 //
 // # Concurrency

@@ -59,7 +59,7 @@ type Metrics interface {
 	LiveAlarm(game string)
 }
 
-// Config configures a Service. All fields except Every, Alpha and Alarms are required.
+// Config configures a Service. All fields except Every and Alarms are required.
 type Config struct {
 	Releases Releases
 	Cluster  Cluster
@@ -68,9 +68,6 @@ type Config struct {
 	Logger   *slog.Logger
 	// Every is the polling interval. Zero means 3 s.
 	Every time.Duration
-	// Alpha bounds the probability of a false alarm for each canary; 0 is
-	// DefaultAlpha.
-	Alpha float64
 	// Alarms, if set, receives the findings about each mode, and enables the test for overpayment.
 	Alarms Alarms
 }
@@ -185,7 +182,7 @@ func (s *Service) round(ctx context.Context) {
 		}
 		w := s.watches[c]
 		if w == nil {
-			w = &watched{watch: NewWatch(c.Module, nil, s.cfg.Alpha), shards: Newest{}, deviations: map[string]string{}}
+			w = &watched{watch: NewWatch(c.Module, nil, DefaultAlpha), shards: Newest{}, deviations: map[string]string{}}
 			s.watches[c] = w
 			s.cfg.Logger.Info("watching a release", "game", c.Game, "version", c.Version, "live", c.live, "module", c.Module.String())
 		}
@@ -281,7 +278,7 @@ func (s *Service) loadReport(ctx context.Context, c subject, w *watched) {
 	}
 	modes := slices.Sorted(maps.Keys(laws))
 	s.cfg.Logger.Info("monitoring a release against its report", "game", c.Game, "version", c.Version, "modes", modes)
-	w.watch = NewWatch(c.Module, laws, s.cfg.Alpha)
+	w.watch = NewWatch(c.Module, laws, DefaultAlpha)
 }
 
 func (s *Service) tell(c subject, d *Decision) {

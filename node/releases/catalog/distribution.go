@@ -14,7 +14,6 @@ import (
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/node/releases"
 	"github.com/edgereel/edgereel/node/shards/placement"
-	"github.com/edgereel/edgereel/node/shards/replica"
 	"github.com/edgereel/edgereel/storage/blobs"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -29,7 +28,6 @@ const (
 // Distribution checks that enough nodes can run a module.
 type Distribution struct {
 	Config   *config.Config
-	Replicas *replica.Set
 	Roster   Roster
 	Peers    Peers
 	Releases *releases.Service

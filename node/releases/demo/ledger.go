@@ -130,11 +130,6 @@ func (l *ledger) Scan(from, to uint64, fn func(journal.Record) error) error {
 	return nil
 }
 
-func (l *ledger) Last() (uint64, [32]byte) {
-	head := l.state.Head()
-	return head.Seq, head.Hash
-}
-
 // plainSeeds does not encrypt. A demo's seeds never leave memory, and anonymous callers
 // should not exercise the cluster's seed key.
 type plainSeeds struct{}

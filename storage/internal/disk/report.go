@@ -9,8 +9,6 @@ type Report struct {
 	Torn int
 	// Notes are log lines about what was dropped or removed.
 	Notes []string
-	// Records is the number of records whose checksum was verified.
-	Records int
 }
 
 // Add records a note, and the number of torn tails that it is about.
