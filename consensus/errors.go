@@ -65,12 +65,12 @@ func (e *Error) Error() string {
 
 func (e *Error) Unwrap() error { return e.Err }
 
-// proposalError classifies an error from Raft's Apply. The effect is unknown if the
+// ProposalError classifies an error from Raft's Apply. The effect is unknown if the
 // entry may have been appended to any log. In raft v1.8.0 three errors rule that out:
 // ErrNotLeader and ErrLeadershipTransferInProgress are returned instead of appending,
 // and ErrEnqueueTimeout before the entry is handed over. ErrRaftShutdown does not,
 // because it is also returned for committed entries.
-func proposalError(err error, leader string) *Error {
+func ProposalError(err error, leader string) *Error {
 	e := &Error{Effect: wallet.Unknown, Code: CodeUnresolved, Leader: leader, Err: err}
 	switch {
 	case errors.Is(err, raft.ErrNotLeader):

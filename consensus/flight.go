@@ -69,7 +69,7 @@ func (p *proposer) hand(draft *wallet.Draft, anchored time.Duration) (raft.Apply
 // entry may still have been applied.
 func (g *Group) outcome(future raft.ApplyFuture) (*applied, error) {
 	if err := future.Error(); err != nil {
-		return nil, proposalError(err, g.Leader())
+		return nil, ProposalError(err, g.Leader())
 	}
 	a, ok := future.Response().(*applied)
 	if !ok {
@@ -208,7 +208,7 @@ func (p *proposer) release() {
 	if len(p.flying) == 0 || p.group.isRaftLeader() {
 		return
 	}
-	err := proposalError(raft.ErrLeadershipLost, p.group.Leader())
+	err := ProposalError(raft.ErrLeadershipLost, p.group.Leader())
 	for _, f := range p.flying {
 		for i := range f.waiting {
 			if w := &f.waiting[i]; !w.told {

@@ -180,7 +180,7 @@ func (g *Group) Testify(ctx context.Context, asked []byte) ([]byte, error) {
 		// This replica may be a better candidate than the sender, so let it check
 		// whether to start an election itself.
 		g.Suspect(q.leader)
-		ctx, cancel := context.WithTimeout(ctx, g.heartbeat())
+		ctx, cancel := context.WithTimeout(ctx, g.Heartbeat())
 		defer cancel()
 		t.gone = g.ended(ctx, s) && g.viewUnchanged(s)
 	}
@@ -353,7 +353,7 @@ func (g *Group) campaignAfterSilence(ctx context.Context, s leaderView, raftInpu
 }
 
 // longestHold returns how long a voter may delay its response to a poll about silence.
-func (g *Group) longestHold() time.Duration { return g.heartbeat() / 4 }
+func (g *Group) longestHold() time.Duration { return g.Heartbeat() / 4 }
 
 // staysSilent waits for the rest of the heartbeat timeout and reports whether the
 // leader stayed silent. It returns false immediately if more than longestHold remains.

@@ -54,9 +54,9 @@ func (g *Group) Suspect(node string) {
 	}
 }
 
-// heartbeat returns the current heartbeat timeout, ignoring any temporary extension by
+// Heartbeat returns the current heartbeat timeout, ignoring any temporary extension by
 // the monitor.
-func (g *Group) heartbeat() time.Duration {
+func (g *Group) Heartbeat() time.Duration {
 	if usual := g.usual.Load(); usual != 0 {
 		return time.Duration(usual)
 	}
@@ -67,7 +67,7 @@ func (g *Group) heartbeat() time.Duration {
 
 // maxHealthySilence returns the longest silence expected from a healthy leader, which
 // is two heartbeat intervals. An interval is a tenth to a fifth of the timeout.
-func (g *Group) maxHealthySilence() time.Duration { return 2 * g.heartbeat() / 5 }
+func (g *Group) maxHealthySilence() time.Duration { return 2 * g.Heartbeat() / 5 }
 
 // turnOf returns the delay between one voter's timeout and the next voter's. The delay
 // lets the first voter's vote request arrive before the next voter times out. It must
@@ -101,7 +101,7 @@ func (l *leaderMonitor) run(ctx context.Context) {
 // look acts on how long the leader has been silent, and returns the delay until the
 // next check.
 func (l *leaderMonitor) look(ctx context.Context) time.Duration {
-	g, timeout := l.group, l.group.heartbeat()
+	g, timeout := l.group, l.group.Heartbeat()
 	s, follows := g.viewLeader()
 	if !follows {
 		l.restoreTimeout()

@@ -262,7 +262,7 @@ func (m *Members) change(ctx context.Context, propose func() raft.Future) error 
 			return nil
 		}
 		_, leader := m.raft.LeaderWithID()
-		return proposalError(err, string(leader))
+		return ProposalError(err, string(leader))
 	case <-ctx.Done():
 		return &Error{Effect: wallet.Unknown, Code: CodeDeadline, Err: ctx.Err()}
 	}

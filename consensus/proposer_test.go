@@ -29,7 +29,7 @@ func TestProposalError(t *testing.T) {
 		{raft.ErrAbortedByRestore, wallet.Unknown, CodeUnresolved},
 		{errDisk, wallet.Unknown, CodeUnresolved},
 	} {
-		e := proposalError(tc.err, "b")
+		e := ProposalError(tc.err, "b")
 		if e.Effect != tc.effect || e.Code != tc.code || e.Leader != "b" || !errors.Is(e, tc.err) {
 			t.Errorf("%v is %+v", tc.err, e)
 		}

@@ -148,7 +148,3 @@ func StartRaft(cfg RaftConfig, fsm raft.FSM) (*Replica, error) {
 	}
 	return replica, nil
 }
-
-// ProposalError classifies an error from Raft's Apply by whether the entry can still
-// take effect.
-func ProposalError(err error, leader string) *Error { return proposalError(err, leader) }

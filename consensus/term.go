@@ -354,7 +354,7 @@ func (p *proposer) askClocks(ctx context.Context) readings {
 
 // majorityClocks reads the clocks of the first majority that responds.
 func (g *Group) majorityClocks(ctx context.Context) readings {
-	ctx, cancel := context.WithTimeout(ctx, max(minClocksTimeout, g.heartbeat()))
+	ctx, cancel := context.WithTimeout(ctx, max(minClocksTimeout, g.Heartbeat()))
 	defer cancel()
 	ms, err := g.cfg.Peers.Clocks(ctx, g.Voters())
 	if err != nil {
@@ -366,7 +366,7 @@ func (g *Group) majorityClocks(ctx context.Context) readings {
 // askEach reads this node's clock and those of all peers that answer.
 func (p *proposer) askEach(ctx context.Context) []int64 {
 	// A voter that is down uses up this time, and the other readings age meanwhile.
-	ctx, cancel := context.WithTimeout(ctx, min(max(minClocksTimeout, p.group.heartbeat()/2), clockSlack))
+	ctx, cancel := context.WithTimeout(ctx, min(max(minClocksTimeout, p.group.Heartbeat()/2), clockSlack))
 	defer cancel()
 	voters := p.group.Voters()
 	pairs := make(chan []int64, len(voters))

@@ -124,9 +124,6 @@ func nearest(leader Place, others []Place, n int, rtt func(a, b string) (time.Du
 	return trips[n-1], true
 }
 
-// Heartbeat returns this replica's present heartbeat timeout.
-func (g *Group) Heartbeat() time.Duration { return g.heartbeat() }
-
 // roundTripper is a Witness that knows the current round trips to other nodes.
 type roundTripper interface {
 	RTT(node string) (time.Duration, bool)
@@ -166,7 +163,7 @@ func (g *Group) roundTrips(leader string) (own, farthest time.Duration) {
 
 // timeoutAt returns the timeout for a leader whose round trip is rtt.
 func (g *Group) timeoutAt(rtt, farthest time.Duration) time.Duration {
-	timeout := g.heartbeat()
+	timeout := g.Heartbeat()
 	// Only the distance is subtracted, so the allowance for recent stalls remains.
 	return min(timeout, max(timeout-FitHeartbeat(farthest)+FitHeartbeat(rtt), FitHeartbeat(rtt), g.cfg.Timers.Lease))
 }

@@ -144,7 +144,7 @@ func (g *Group) willing(targets []string) (fit fitness, unfit error) {
 	if g.cfg.Witness == nil || mutantBlindTransfer {
 		return fitness{well: targets}, nil
 	}
-	ctx, cancel := context.WithTimeout(g.machine.stop, g.heartbeat())
+	ctx, cancel := context.WithTimeout(g.machine.stop, g.Heartbeat())
 	defer cancel()
 	s := leaderView{leader: g.cfg.Node, term: g.raft.CurrentTerm()}
 	said := make([]*testimony, len(targets))

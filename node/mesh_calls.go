@@ -47,7 +47,7 @@ type meshCall struct {
 // meshMethods lists the handlers of mesh calls. Each method also needs a row in the table
 // of package access.
 var meshMethods = map[string]func(*Node, meshCall) ([]byte, error){
-	methodForward:          (*Node).serveForwarded,
+	router.Method:          (*Node).serveForwarded,
 	relay.Method:           (*Node).serveRelayed,
 	peers.MethodTestify:    (*Node).serveTestify,
 	tree.Method:            (*Node).serveRoots,

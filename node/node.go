@@ -67,10 +67,6 @@ import (
 	"github.com/edgereel/edgereel/transport/trunk"
 )
 
-// methodForward is the name of the mesh RPC that forwards a client's request to a
-// shard's leader.
-const methodForward = router.Method
-
 // Timeouts of the shutdown steps.
 const (
 	drainTimeout    = 5 * time.Second

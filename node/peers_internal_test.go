@@ -10,6 +10,7 @@ import (
 	"github.com/edgereel/edgereel/node/peers"
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/node/releases/catalog"
+	"github.com/edgereel/edgereel/node/router"
 	"github.com/edgereel/edgereel/transport"
 )
 
@@ -18,7 +19,7 @@ import (
 func TestServePeer_SurvivesAPanic(t *testing.T) {
 	var log strings.Builder
 	n := &Node{log: slog.New(slog.NewTextHandler(&log, nil))}
-	_, err := n.servePeer(context.Background(), transport.Identity{Node: "b", Role: transport.RoleNode}, methodForward, nil)
+	_, err := n.servePeer(context.Background(), transport.Identity{Node: "b", Role: transport.RoleNode}, router.Method, nil)
 	if err == nil || !strings.Contains(log.String(), "peer=b") {
 		t.Errorf("answered %v, logged %s", err, &log)
 	}
@@ -28,7 +29,7 @@ func TestServePeer_SurvivesAPanic(t *testing.T) {
 // and must not speak for players or persons.
 func TestServePeer_OnlyNodes(t *testing.T) {
 	n := &Node{log: slog.New(slog.DiscardHandler)}
-	for _, method := range []string{methodForward, peers.MethodClock, peers.MethodSegment, catalog.MethodTallies, registry.MethodCommand, registry.MethodState} {
+	for _, method := range []string{router.Method, peers.MethodClock, peers.MethodSegment, catalog.MethodTallies, registry.MethodCommand, registry.MethodState} {
 		_, err := n.servePeer(t.Context(), transport.Identity{Node: "ops", Role: transport.RoleOperator}, method, nil)
 		var coded *transport.CodeError
 		if !errors.As(err, &coded) || coded.Code != transport.CodeNoHandler {

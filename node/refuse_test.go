@@ -16,7 +16,7 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
-	"github.com/edgereel/edgereel/node/gateway"
+	"github.com/edgereel/edgereel/api/token"
 	"github.com/edgereel/edgereel/node/seeds"
 	"github.com/edgereel/edgereel/testkit/loopback"
 	"github.com/edgereel/edgereel/testkit/openapitest"
@@ -257,7 +257,7 @@ func (c *cluster) tokenRefusals(t *testing.T, b bob) map[string]refusal {
 	p := func(authorization string, status int, code string) refusal {
 		return refusal{procedure: "PlayerService/Play", body: play, token: authorization, status: status, effect: "not_applied", code: code}
 	}
-	rival := text(mine.Operator("rival", []string{gateway.RoleOperator}, time.Hour))
+	rival := text(mine.Operator("rival", []string{token.RoleOperator}, time.Hour))
 	o := func(procedure, body string) refusal {
 		return refusal{procedure: procedure, body: body, token: rival, status: 403, effect: "not_applied", code: "wrong_operator"}
 	}

@@ -76,8 +76,7 @@ func (n *Node) servingReplicas() []*replica.Replica {
 	return slices.DeleteFunc(slices.Clone(n.replicas.All()), func(r *replica.Replica) bool { return !n.roster.InService(r.Shard) })
 }
 
-// Shards returns the shards of which this node has a replica now. Like [Node.Group], it is
-// meant for simulations and fault injection.
+// Shards returns the shards of which this node has a replica now.
 func (n *Node) Shards() (ids []uint32) {
 	for _, r := range n.replicas.All() {
 		ids = append(ids, r.Shard)

@@ -19,7 +19,7 @@ func (n *Node) startFence() error {
 	cfg := fence.Config{
 		Cluster: n.cfg.Cluster, DataDir: n.cfg.Data, RecoveredFrom: n.recovered.Cluster, Interval: 4 * n.opts.BackupInterval,
 		UploadInterval: cmp.Or(n.opts.BackupInterval, n.cfg.Backup.Interval()), Mesh: n.rpc, Peers: n.roster.AlivePeers, Metrics: n.tel.Metrics, Log: n.log,
-		Replica: n.comparedReplica, LeaderOf: n.roster.LeaderOf, AreaOf: n.areaOfShard, Held: n.heldShards, Epoch: n.epochOf,
+		Replica: n.comparedReplica, LeaderOf: n.roster.LeaderOf, AreaOf: n.areaOfShard, Held: n.Shards, Epoch: n.epochOf,
 	}
 	if n.cfg.Backup.Enabled() {
 		writer, err := n.openBackup()
@@ -41,13 +41,6 @@ func (n *Node) areaOfShard(shard uint32) string {
 		return p.Areas[g.Home]
 	}
 	return ""
-}
-
-func (n *Node) heldShards() (shards []uint32) {
-	for _, r := range n.replicas.All() {
-		shards = append(shards, r.Shard)
-	}
-	return shards
 }
 
 func (n *Node) epochOf(shard uint32) (epoch uint32) {

@@ -14,6 +14,7 @@ import (
 	"github.com/edgereel/edgereel/node/mesh/meshcall"
 	"github.com/edgereel/edgereel/node/peers"
 	"github.com/edgereel/edgereel/node/peers/reach"
+	"github.com/edgereel/edgereel/node/router"
 	"github.com/edgereel/edgereel/node/trust/access"
 	"github.com/edgereel/edgereel/node/trust/identity"
 	"github.com/edgereel/edgereel/transport"
@@ -78,7 +79,7 @@ func (n *Node) startTransport() error {
 		return err
 	}
 	n.trunk, err = trunk.New(trunk.Config{
-		Endpoint: endpoint, Mesh: n.mesh, Calls: n.rpc, Handler: n.servePeer, Methods: []string{methodForward}, Logger: n.log,
+		Endpoint: endpoint, Mesh: n.mesh, Calls: n.rpc, Handler: n.servePeer, Methods: []string{router.Method}, Logger: n.log,
 	})
 	if err != nil {
 		return err

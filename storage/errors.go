@@ -2,9 +2,7 @@ package storage
 
 import (
 	"errors"
-	"os"
 
-	"github.com/edgereel/edgereel/internal/durable"
 	"github.com/edgereel/edgereel/storage/internal/disk"
 )
 
@@ -61,17 +59,7 @@ type (
 // IsDamage reports whether err means that stored data is corrupt or unreadable.
 func IsDamage(err error) bool { return disk.IsDamage(err) }
 
-// WriteFileAtomic replaces path by data so that after a crash the file holds
-// either the old bytes or the new ones, and returns when the new ones are
-// durable.
-func WriteFileAtomic(path string, data []byte, mode os.FileMode) error {
-	return durable.WriteFile(path, data, mode)
-}
-
 // FreeBytes returns the space available to this process and the total size of the file
 // system that contains dir. It returns errors.ErrUnsupported on platforms other than
 // Linux.
 func FreeBytes(dir string) (free, size uint64, err error) { return disk.Free(dir) }
-
-// SyncDir makes the directory entries of dir durable.
-func SyncDir(dir string) error { return durable.SyncDir(dir) }

@@ -16,8 +16,8 @@ func issuedByOf(by *Claims) *issuedBy {
 	return &issuedBy{Subject: by.Subject, Number: by.Generation, Cluster: by.Tenant() == TenantCluster}
 }
 
-// SeamlessPlayerBy is like [Issuer.PlayerOf], but the token is revoked together with by. It also sets
-// [Claims.SealedCasinoToken], which may be nil.
+// SeamlessPlayerBy is like [Issuer.Player], but the token is revoked together with by. It also sets
+// [Claims.Generation], and [Claims.SealedCasinoToken], which may be nil.
 func (i Issuer) SeamlessPlayerBy(by Claims, player, wallet string, generation uint64, sealedCasinoToken []byte, ttl time.Duration) (string, error) {
 	if player == "" || wallet == "" {
 		return "", errors.New("issue player token: player and wallet are required")

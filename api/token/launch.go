@@ -42,7 +42,7 @@ type Launch struct {
 }
 
 // Launched issues a launch code if launch.Code is set, and otherwise a player's token that is
-// bound to the game. See [Issuer.PlayerOf] for generation.
+// bound to the game. See [Claims.Generation] for generation.
 func (i Issuer) Launched(operator string, launch Launch, generation uint64, ttl time.Duration) (string, error) {
 	return i.issue(privateClaims{Operator: operator, Roles: []string{roleLaunched}, Generation: generation, Launch: &launch}, ttl)
 }

@@ -157,17 +157,10 @@ type Issuer struct {
 // Player issues a token for one wallet of one player. ttl is counted from now
 // and rounded down to seconds.
 func (i Issuer) Player(operator, player, wallet string, ttl time.Duration) (string, error) {
-	return i.PlayerOf(operator, player, wallet, 0, ttl)
-}
-
-// PlayerOf is like Player, but sets the token generation. This is required once the
-// player has been blocked and unblocked. OperatorService/GetWallet returns the current
-// generation.
-func (i Issuer) PlayerOf(operator, player, wallet string, generation uint64, ttl time.Duration) (string, error) {
 	if player == "" || wallet == "" {
 		return "", errors.New("issue player token: player and wallet are required")
 	}
-	return i.issue(privateClaims{Operator: operator, Player: player, Wallet: wallet, Roles: []string{RolePlayer}, Generation: generation}, ttl)
+	return i.issue(privateClaims{Operator: operator, Player: player, Wallet: wallet, Roles: []string{RolePlayer}}, ttl)
 }
 
 // Operator issues a token for an operator's own staff or systems.

@@ -13,7 +13,8 @@ import (
 //go:embed report.html
 var page string
 
-func writeHTML(w io.Writer, r *Report) error {
+// WriteHTML writes the report as a self-contained HTML page.
+func (r *Report) WriteHTML(w io.Writer) error {
 	t, err := template.New("report").Funcs(template.FuncMap{
 		"row":          modeRow,
 		"distribution": plotDistribution,

@@ -3,7 +3,6 @@ package gate
 import (
 	"encoding/json"
 	"fmt"
-	"io"
 	"slices"
 
 	"github.com/edgereel/edgereel/gamelogic"
@@ -304,9 +303,3 @@ func ParseReport(b []byte) (*Report, error) {
 	}
 	return r, nil
 }
-
-// WriteText writes the report for a terminal.
-func (r *Report) WriteText(w io.Writer) error { return writeText(w, r) }
-
-// WriteHTML writes the report as a self-contained HTML page.
-func (r *Report) WriteHTML(w io.Writer) error { return writeHTML(w, r) }

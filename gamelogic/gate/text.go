@@ -19,7 +19,8 @@ func (p *printer) printf(format string, args ...any) {
 	}
 }
 
-func writeText(w io.Writer, r *Report) error {
+// WriteText writes the report for a terminal.
+func (r *Report) WriteText(w io.Writer) error {
 	p := &printer{w: w}
 	game := "unknown game"
 	if m := r.Manifest; m != nil {

@@ -13,8 +13,8 @@ import (
 
 	yamlv3 "go.yaml.in/yaml/v3"
 
+	"github.com/edgereel/edgereel/internal/durable"
 	"github.com/edgereel/edgereel/internal/textfile"
-	"github.com/edgereel/edgereel/storage"
 )
 
 // Join edits the file at path so that the node starts with empty replicas and waits to
@@ -35,7 +35,7 @@ func Join(path string, shards []uint32, registry bool) (Config, error) {
 		return Config{}, err
 	}
 	temporary := path + ".new-" + rand.Text() // the user may have a file named node.yaml.new
-	if err := storage.WriteFileAtomic(temporary, marked, 0o600); err != nil {
+	if err := durable.WriteFile(temporary, marked, 0o600); err != nil {
 		return Config{}, fmt.Errorf("write configuration: %w", err)
 	}
 	// With YAML anchors and merges, an edit can miss a key or change a second one.
@@ -51,7 +51,7 @@ func Join(path string, shards []uint32, registry bool) (Config, error) {
 	if err := os.Rename(temporary, path); err != nil {
 		return Config{}, fmt.Errorf("write configuration: %w", err)
 	}
-	if err := storage.SyncDir(filepath.Dir(path)); err != nil {
+	if err := durable.SyncDir(filepath.Dir(path)); err != nil {
 		return Config{}, fmt.Errorf("write configuration: %w", err)
 	}
 	return c, nil

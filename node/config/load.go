@@ -23,9 +23,9 @@ import (
 	"github.com/knadh/koanf/v2"
 	yamlv3 "go.yaml.in/yaml/v3"
 
+	"github.com/edgereel/edgereel/internal/durable"
 	"github.com/edgereel/edgereel/internal/textfile"
 	"github.com/edgereel/edgereel/internal/yamledit"
-	"github.com/edgereel/edgereel/storage"
 )
 
 const envPrefix = "EDGEREEL_"
@@ -290,7 +290,7 @@ func (c Config) Write(path string) error {
 	if err != nil {
 		return fmt.Errorf("encode configuration: %w", err)
 	}
-	if err := storage.WriteFileAtomic(path, text, 0o600); err != nil {
+	if err := durable.WriteFile(path, text, 0o600); err != nil {
 		return fmt.Errorf("write configuration: %w", err)
 	}
 	return nil

@@ -15,16 +15,10 @@ import (
 	"github.com/edgereel/edgereel/node/router"
 )
 
-// Token roles other than the player's. Package token documents their permissions.
-const (
-	RoleOperator = token.RoleOperator
-	RoleAuditor  = token.RoleAuditor
-	RoleAdmin    = token.RoleAdmin
-	RoleStudio   = token.RoleStudio
-)
-
 // AllRoles returns every non-player role, for an operator that runs its own cluster.
-func AllRoles() []string { return []string{RoleOperator, RoleAuditor, RoleAdmin, RoleStudio} }
+func AllRoles() []string {
+	return []string{token.RoleOperator, token.RoleAuditor, token.RoleAdmin, token.RoleStudio}
+}
 
 // Keys verifies and issues access tokens.
 type Keys interface {

@@ -10,7 +10,7 @@ import (
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/node/gateway"
+	"github.com/edgereel/edgereel/api/token"
 )
 
 // TestSetGame_InEveryShardThatLives: a shard in trouble protects the game in no other, and
@@ -34,7 +34,7 @@ func TestSetGame_InEveryShardThatLives(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			d := newDoor(t, nil)
 			d.shards.failing = map[uint32]error{1: test.first, 2: test.second}
-			text, err := d.issuer.Operator("acme", []string{gateway.RoleAdmin}, time.Hour)
+			text, err := d.issuer.Operator("acme", []string{token.RoleAdmin}, time.Hour)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -67,7 +67,7 @@ func TestListOpenRounds_WholeOrNot(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			d := newDoor(t, nil)
 			d.shards.failing = map[uint32]error{2: test.second}
-			text, err := d.issuer.Operator("acme", []string{gateway.RoleOperator}, time.Hour)
+			text, err := d.issuer.Operator("acme", []string{token.RoleOperator}, time.Hour)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -116,7 +116,7 @@ func (d *door) player(t *testing.T) string {
 
 func (d *door) operator(t *testing.T) string {
 	t.Helper()
-	text, err := d.issuer.Operator("acme", []string{gateway.RoleOperator}, time.Hour)
+	text, err := d.issuer.Operator("acme", []string{token.RoleOperator}, time.Hour)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -154,7 +154,7 @@ func TestAdmit_PassesTheOwnerOn(t *testing.T) {
 		t.Fatalf("told %d %s", status, text)
 	}
 	want := []*edgereelv1.Principal{
-		{Operator: "acme", Player: "ann", Wallet: euWallet, Roles: []string{token.RolePlayer}}, {Operator: "acme", Roles: []string{gateway.RoleOperator}},
+		{Operator: "acme", Player: "ann", Wallet: euWallet, Roles: []string{token.RolePlayer}}, {Operator: "acme", Roles: []string{token.RoleOperator}},
 	}
 	for i, call := range d.shards.calls {
 		if !proto.Equal(call.Principal, want[i]) || call.UnlessDecided != "" {

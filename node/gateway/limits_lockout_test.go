@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
+	"github.com/edgereel/edgereel/api/token"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/gateway"
 )
@@ -35,7 +36,7 @@ func TestLimits_UnsignedJobDoesNotBlockPayments(t *testing.T) {
 
 func TestLimits_PersonalTokenHasItsOwnRate(t *testing.T) {
 	d := newDoor(t, nil)
-	carla, err := d.issuer.Personal("acme", "carla", []string{gateway.RoleOperator}, 1, time.Hour)
+	carla, err := d.issuer.Personal("acme", "carla", []string{token.RoleOperator}, 1, time.Hour)
 	if err != nil {
 		t.Fatal(err)
 	}

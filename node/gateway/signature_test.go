@@ -20,6 +20,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/api/signing"
+	"github.com/edgereel/edgereel/api/token"
 	"github.com/edgereel/edgereel/node/gateway"
 )
 
@@ -129,7 +130,7 @@ func TestSignature_VoterChecksWhatAnEdgeSends(t *testing.T) {
 	g := newSignedGateway(t)
 	const path = edgereelv1connect.OperatorServiceWithdrawProcedure
 	signed := g.sign(path, []byte(signedBody)) + "\n" + signedBody
-	colleague, _ := g.issuer.Personal("acme", "carla", []string{gateway.RoleOperator}, 0, time.Hour)
+	colleague, _ := g.issuer.Personal("acme", "carla", []string{token.RoleOperator}, 0, time.Hour)
 	for _, c := range []struct {
 		token, signed string
 		amountMinor   int64

@@ -8,15 +8,16 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
+	"github.com/edgereel/edgereel/api/token"
 	"github.com/edgereel/edgereel/node/gateway"
 )
 
 // TestStudio_Roles: each call of a release passes with the roles named here and
 // with no other; what passes reaches the service, which here knows nothing.
 func TestStudio_Roles(t *testing.T) {
-	admins := []string{gateway.RoleAdmin}
-	pushers := []string{gateway.RoleStudio, gateway.RoleAdmin}
-	readers := []string{gateway.RoleStudio, gateway.RoleAdmin, gateway.RoleAuditor}
+	admins := []string{token.RoleAdmin}
+	pushers := []string{token.RoleStudio, token.RoleAdmin}
+	readers := []string{token.RoleStudio, token.RoleAdmin, token.RoleAuditor}
 	d := newDoor(t, func(cfg *gateway.Config) {
 		cfg.Studio, cfg.RatePerSecond, cfg.Burst = edgereelv1connect.UnimplementedStudioServiceHandler{}, 1e6, 1e6
 	})
@@ -24,7 +25,7 @@ func TestStudio_Roles(t *testing.T) {
 		"AddStudioKey": admins, "RevokeStudioKey": admins, "MoveRelease": admins, "UploadChunk": pushers,
 		"ListStudios": readers, "ListReleases": readers, "GetRelease": readers, "GetBlob": readers,
 	} {
-		for _, role := range []string{gateway.RoleStudio, gateway.RoleAdmin, gateway.RoleAuditor, gateway.RoleOperator} {
+		for _, role := range []string{token.RoleStudio, token.RoleAdmin, token.RoleAuditor, token.RoleOperator} {
 			text, err := d.issuer.Operator("acme", []string{role}, time.Hour)
 			if err != nil {
 				t.Fatal(err)

@@ -20,7 +20,7 @@ func AuditedOperator(ctx context.Context) string {
 // checkTenant refuses a call that would show other tenants' data to an auditor of one
 // operator. role is the role that admits the caller to the procedure.
 func checkTenant(claims *token.Claims, role string, procedure *api.Procedure, request any) error {
-	if claims.Tenant() == token.TenantCluster || role != RoleAuditor {
+	if claims.Tenant() == token.TenantCluster || role != token.RoleAuditor {
 		return nil
 	}
 	status, _ := request.(*edgereelv1.StatusRequest)

@@ -25,10 +25,6 @@ func (r *Router) unresolved(ctx context.Context, node string, err error) error {
 	return api.Refuse("unresolved", "the shard's leader %s did not answer", node)
 }
 
-// NewRequest returns an empty request for a procedure, or nil if shards do not serve
-// it.
-func NewRequest(procedure string) proto.Message { return leader.NewRequest(procedure) }
-
 // ServeForwarded handles a call that a voter's gateway has forwarded. It trusts the
 // caller's identity that the voter states.
 func (r *Router) ServeForwarded(ctx context.Context, body []byte) ([]byte, error) {
@@ -52,7 +48,7 @@ func (r *Router) ServeThrough(ctx context.Context, body []byte, authorize Author
 		spans.SetError(ctx, err)
 		return res, err
 	}
-	return meshcall.Server{NewRequest: NewRequest, Answer: answer}.Serve(ctx, body)
+	return meshcall.Server{NewRequest: leader.NewRequest, Answer: answer}.Serve(ctx, body)
 }
 
 func (r *Router) answer(ctx context.Context, head *edgereelv1.Forwarded, req proto.Message, authorize Authorizer) (proto.Message, error) {

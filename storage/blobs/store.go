@@ -17,6 +17,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/durable"
 	"github.com/edgereel/edgereel/storage"
 )
 
@@ -124,7 +125,7 @@ func (s *Store) makeFolders() error {
 		}
 	}
 	for _, dir := range []string{filepath.Dir(s.cfg.Dir), s.cfg.Dir} {
-		if err := storage.SyncDir(dir); err != nil {
+		if err := durable.SyncDir(dir); err != nil {
 			return err
 		}
 	}

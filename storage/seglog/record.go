@@ -28,14 +28,6 @@ var (
 
 func recordSize(l *raft.Log) int { return recordHeader + len(l.Data) + len(l.Extensions) + crcSize }
 
-// groupSum returns a checksum of the group ID and b, so that a record found under the
-// wrong group is rejected.
-func groupSum(group uint32, b []byte) uint32 {
-	var id [4]byte
-	binary.BigEndian.PutUint32(id[:], group)
-	return crc32.Update(crc32.Checksum(id[:], castagnoli), castagnoli, b)
-}
-
 func appendRecord(dst []byte, group uint32, l *raft.Log) []byte {
 	start := len(dst)
 	var at int64
@@ -50,7 +42,7 @@ func appendRecord(dst []byte, group uint32, l *raft.Log) []byte {
 	dst = binary.BigEndian.AppendUint32(dst, uint32(len(l.Extensions)))
 	dst = append(dst, l.Data...)
 	dst = append(dst, l.Extensions...)
-	return binary.BigEndian.AppendUint32(dst, groupSum(group, dst[start:]))
+	return binary.BigEndian.AppendUint32(dst, disk.GroupCRC(group, dst[start:]))
 }
 
 // decodeRecord checks the record at the start of b and decodes it; n is its
@@ -68,7 +60,7 @@ func decodeRecord(b []byte, group uint32) (l raft.Log, n int, err error) {
 		return l, 0, errShort
 	}
 	body := b[:size-crcSize]
-	if groupSum(group, body) != binary.BigEndian.Uint32(b[size-crcSize:]) {
+	if disk.GroupCRC(group, body) != binary.BigEndian.Uint32(b[size-crcSize:]) {
 		return l, 0, errBadCRC
 	}
 	l = raft.Log{

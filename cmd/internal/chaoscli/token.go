@@ -11,7 +11,6 @@ import (
 	"github.com/edgereel/edgereel/chaos/faults"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
-	"github.com/edgereel/edgereel/node/gateway"
 	"github.com/edgereel/edgereel/node/seeds"
 )
 
@@ -61,7 +60,7 @@ func (c *tokenCommand) Run(ctx context.Context, std *streams) error {
 	if err != nil {
 		return err
 	}
-	text, err := issuer.Operator(cmp.Or(c.Operator, holder.Operator), []string{gateway.RoleOperator, gateway.RoleAuditor, token.RoleStaffTokens, faults.Role}, c.For)
+	text, err := issuer.Operator(cmp.Or(c.Operator, holder.Operator), []string{token.RoleOperator, token.RoleAuditor, token.RoleStaffTokens, faults.Role}, c.For)
 	if err != nil {
 		return err
 	}

@@ -10,11 +10,11 @@ import (
 	"time"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/api/token"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/cmd/internal/admin"
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
 	"github.com/edgereel/edgereel/node/config"
-	"github.com/edgereel/edgereel/node/gateway"
 	"github.com/edgereel/edgereel/node/trust/keystore"
 )
 
@@ -169,7 +169,7 @@ func (c *clusterToken) sign(report *tokenReport, life time.Duration) error {
 		return err
 	}
 	isBrand := slices.ContainsFunc(cfg.Operators, func(o config.Operator) bool { return o.ID == c.Holder })
-	if !isBrand && (slices.Contains(c.Role, gateway.RoleOperator) || keystore.HasNarrowRole(c.Role)) {
+	if !isBrand && (slices.Contains(c.Role, token.RoleOperator) || keystore.HasNarrowRole(c.Role)) {
 		return fmt.Errorf("%s has no operator %q: correct the id, or leave out --config if `edgereel operator create` added it", c.Config, c.Holder)
 	}
 	claims, err := keystore.NewClaims(c.sharedRequest(0), isBrand, false)

@@ -42,7 +42,7 @@ func (c *cluster) fund(ctx context.Context) error {
 	if c.file.OperatorToken, err = issuer.Operator(c.brand(), gateway.AllRoles(), tokenLife); err != nil {
 		return fmt.Errorf("issue operator token: %w", err)
 	}
-	if c.operatorOnlyToken, err = issuer.Operator(c.brand(), []string{gateway.RoleOperator}, tokenLife); err != nil {
+	if c.operatorOnlyToken, err = issuer.Operator(c.brand(), []string{token.RoleOperator}, tokenLife); err != nil {
 		return fmt.Errorf("issue operator token: %w", err)
 	}
 	if err := c.openClient(ctx); err != nil {

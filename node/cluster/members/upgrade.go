@@ -12,8 +12,8 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/consensus"
+	"github.com/edgereel/edgereel/internal/durable"
 	"github.com/edgereel/edgereel/node/registry"
-	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -90,9 +90,9 @@ func (h *Hold) MaxRules() uint32 {
 
 func (h *Hold) set(held bool) error {
 	if h.released.Store(!held); held {
-		return storage.WriteFileAtomic(filepath.Join(h.DataDir, holdFile), nil, 0o600)
+		return durable.WriteFile(filepath.Join(h.DataDir, holdFile), nil, 0o600)
 	}
-	return errors.Join(os.RemoveAll(filepath.Join(h.DataDir, holdFile)), storage.SyncDir(h.DataDir))
+	return errors.Join(os.RemoveAll(filepath.Join(h.DataDir, holdFile)), durable.SyncDir(h.DataDir))
 }
 
 // UpgradeService implements the API behind `cluster upgrade` and `cluster activate`.

@@ -61,7 +61,6 @@ type Config struct {
 // Defaults of Config.
 const (
 	DefaultRounds    = 1_000_000
-	DefaultMaxRounds = gate.DefaultMaxRounds
 	DefaultMaxWrites = 8
 )
 
@@ -91,7 +90,7 @@ func New(cfg Config) (*Service, error) {
 		return nil, errors.New("open push: Blobs, Registry, Gate, Rand and Logger must be set")
 	}
 	cfg.Rounds = cmp.Or(cfg.Rounds, DefaultRounds)
-	cfg.MaxRounds = cmp.Or(cfg.MaxRounds, DefaultMaxRounds)
+	cfg.MaxRounds = cmp.Or(cfg.MaxRounds, gate.DefaultMaxRounds)
 	cfg.MaxWrites = cmp.Or(cfg.MaxWrites, DefaultMaxWrites)
 	if cfg.Now == nil {
 		cfg.Now = time.Now

@@ -12,9 +12,9 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/edgereel/edgereel/internal/durable"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/seeds"
-	"github.com/edgereel/edgereel/storage"
 )
 
 // PlacementFile stores the [Placement] (shard IDs and directory key fingerprint) that
@@ -100,7 +100,7 @@ func EnsurePlacement(data string, configured Placement, log *slog.Logger) error 
 	configured.CRC = configured.checksum()
 	b, err := json.Marshal(configured)
 	if err == nil {
-		err = storage.WriteFileAtomic(path, append(b, '\n'), 0o600)
+		err = durable.WriteFile(path, append(b, '\n'), 0o600)
 	}
 	if err != nil {
 		return fmt.Errorf("write %s: %w", path, err)

@@ -9,8 +9,8 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/edgereel/edgereel/internal/durable"
 	"github.com/edgereel/edgereel/node/config"
-	"github.com/edgereel/edgereel/storage"
 )
 
 // CacheFile is the file in the data directory with the newest recorded placement that the
@@ -55,7 +55,7 @@ func WriteCache(dir string, p *Placement) error {
 		b, err = json.Marshal(cache{Record: b, CRC32: crc32.ChecksumIEEE(b)})
 	}
 	if err == nil {
-		err = storage.WriteFileAtomic(filepath.Join(dir, CacheFile), b, 0o600)
+		err = durable.WriteFile(filepath.Join(dir, CacheFile), b, 0o600)
 	}
 	if err != nil {
 		return fmt.Errorf("cache the placement: %w", err)

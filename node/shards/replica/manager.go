@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/consensus"
+	"github.com/edgereel/edgereel/internal/durable"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/storage/journal"
 )
@@ -131,7 +132,7 @@ func (m *Manager) replace(group uint32, st State, cause error) (State, error) {
 	from, to := m.Store.JournalDir(st.StoreID(group)), m.Store.JournalDir(next.StoreID(group))
 	err := os.Rename(from, to)
 	if err == nil {
-		err = storage.SyncDir(filepath.Dir(to))
+		err = durable.SyncDir(filepath.Dir(to))
 	}
 	// If an earlier attempt crashed before it saved the state, the journal has already
 	// been moved.

@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/edgereel/edgereel/consensus"
+	"github.com/edgereel/edgereel/internal/durable"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/storage/journal"
 )
@@ -54,7 +55,7 @@ func truncateJournal(journal *journal.Journal, last []journal.Record, path strin
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(json.NewEncoder(f).Encode(last), f.Sync(), f.Close(), storage.SyncDir(filepath.Dir(path))); err != nil {
+	if err := errors.Join(json.NewEncoder(f).Encode(last), f.Sync(), f.Close(), durable.SyncDir(filepath.Dir(path))); err != nil {
 		return err
 	}
 	return journal.Truncate(last[0].Seq - 1)

@@ -13,6 +13,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/internal/durable"
 	"github.com/edgereel/edgereel/internal/secretfile"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/seeds"
@@ -147,7 +148,7 @@ func (h Host) install(cfg config.Config, key []byte, res *edgereelv1.JoinRespons
 	if err := h.checkKept(cfg, sent, files); err != nil {
 		return cfg, err
 	}
-	err = errors.Join(storage.WriteFileAtomic(cfg.Identity.CA, files[sent.Identity.CA], 0o644), storage.WriteFileAtomic(cfg.Identity.Cert, files[sent.Identity.Cert], 0o644))
+	err = errors.Join(durable.WriteFile(cfg.Identity.CA, files[sent.Identity.CA], 0o644), durable.WriteFile(cfg.Identity.Cert, files[sent.Identity.Cert], 0o644))
 	for path, text := range map[string][]byte{
 		cfg.Identity.Key: key, cfg.Keys.Seeds: files[sent.Keys.Seeds], cfg.Keys.Tokens: files[sent.Keys.Tokens],
 		cfg.Keys.Directory: files[sent.Keys.Directory], cfg.Keys.Authority: files[sent.Keys.Authority],

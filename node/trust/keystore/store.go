@@ -9,10 +9,10 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/durable"
 	"github.com/edgereel/edgereel/internal/secretfile"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/seeds"
-	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/transport"
 )
 
@@ -120,7 +120,7 @@ func (s *Store) makeFolder() error {
 	if err := os.MkdirAll(s.Path(""), 0o700); err != nil {
 		return err
 	}
-	return storage.SyncDir(s.cfg.Data)
+	return durable.SyncDir(s.cfg.Data)
 }
 
 // View returns the current view.
@@ -216,7 +216,7 @@ func (s *Store) write(name string, text []byte) error {
 	if err := s.makeFolder(); err != nil {
 		return err
 	}
-	return storage.WriteFileAtomic(s.Path(name), text, 0o600)
+	return durable.WriteFile(s.Path(name), text, 0o600)
 }
 
 // SaveSecret writes a secret to disk, and only then makes it available for use.

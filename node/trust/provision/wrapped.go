@@ -8,9 +8,9 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/durable"
 	"github.com/edgereel/edgereel/internal/secretfile"
 	"github.com/edgereel/edgereel/node/seeds"
-	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/transport"
 )
 
@@ -57,7 +57,7 @@ func (c *Cluster) saveWrapped(path string, save func(path string) error) error {
 	if err != nil {
 		return err
 	}
-	return storage.SyncDir(filepath.Dir(path))
+	return durable.SyncDir(filepath.Dir(path))
 }
 
 // wrapFirstKey wraps a new node's private key with its own age identity, if Plan.Apart
