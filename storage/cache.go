@@ -1,6 +1,10 @@
 package storage
 
-import "github.com/hashicorp/raft"
+import (
+	"github.com/hashicorp/raft"
+
+	"github.com/edgereel/edgereel/storage/internal/disk"
+)
 
 // tailCache holds a contiguous run of the newest log entries, up to a byte limit.
 // Replication reads these entries right after they are stored.
@@ -30,11 +34,11 @@ func (c *tailCache) store(recs []encoded) {
 	}
 	for i := range recs {
 		c.logs = append(c.logs, recs[i].log)
-		c.bytes += logSize(&recs[i].log)
+		c.bytes += disk.LogSize(&recs[i].log)
 	}
 	n := 0
 	for over := c.bytes - c.limit; over > 0 && n < len(c.logs); n++ {
-		over -= logSize(&c.logs[n])
+		over -= disk.LogSize(&c.logs[n])
 	}
 	c.drop(n)
 }
@@ -60,7 +64,7 @@ func (c *tailCache) trim(r logRange) {
 func (c *tailCache) truncate(index uint64) {
 	keep := index - c.logs[0].Index
 	for i := keep; i < uint64(len(c.logs)); i++ {
-		c.bytes -= logSize(&c.logs[i])
+		c.bytes -= disk.LogSize(&c.logs[i])
 		c.logs[i] = raft.Log{}
 	}
 	c.logs = c.logs[:keep]
@@ -69,7 +73,7 @@ func (c *tailCache) truncate(index uint64) {
 // drop removes the oldest n entries.
 func (c *tailCache) drop(n int) {
 	for i := range n {
-		c.bytes -= logSize(&c.logs[i])
+		c.bytes -= disk.LogSize(&c.logs[i])
 		c.logs[i] = raft.Log{} // allow garbage collection
 	}
 	c.logs = c.logs[n:]

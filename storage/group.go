@@ -204,20 +204,20 @@ func (g *Group) encode(logs []*raft.Log) ([]encoded, int, error) {
 		if l.Index == 0 || l.Index != logs[0].Index+uint64(i) {
 			return nil, 0, fmt.Errorf("store entries of group %d: index %d is not contiguous", g.id, l.Index)
 		}
-		if n := logSize(l); n > maxRecordBytes {
+		if n := disk.LogSize(l); n > maxRecordBytes {
 			return nil, 0, fmt.Errorf("store entries of group %d: entry %d of %d bytes exceeds %d", g.id, l.Index, n, maxRecordBytes)
 		}
-		total += logSize(l)
+		total += disk.LogSize(l)
 	}
 	buf := make([]byte, 0, total)
 	recs := make([]encoded, len(logs))
 	for i, l := range logs {
 		start := len(buf)
-		buf = appendLog(buf, g.id, l)
+		buf = disk.AppendLog(buf, g.id, l)
 		rec := buf[start:len(buf):len(buf)]
 		recs[i] = encoded{log: *l, rec: rec}
 		// The cache must not alias the caller's buffers.
-		data := rec[logHeaderSize : len(rec)-disk.CRCSize]
+		data := rec[disk.LogHeaderSize : len(rec)-disk.CRCSize]
 		recs[i].log.Data, recs[i].log.Extensions = nil, nil
 		if n := len(l.Data); n > 0 {
 			recs[i].log.Data = data[:n:n]

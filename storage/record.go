@@ -6,75 +6,36 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"time"
 
 	"github.com/hashicorp/raft"
 
 	"github.com/edgereel/edgereel/storage/internal/disk"
 )
 
-// Versions and sizes of the records in node.db; FORMAT.md lists the offsets.
+// Limits of the records in node.db.
 const (
-	logVersion      = 1
-	logHeaderSize   = 34
 	maxRecordBytes  = 64 << 20
 	maxKeyValueSize = 1 << 20
 )
 
-func appendLog(dst []byte, group uint32, l *raft.Log) []byte {
-	start := len(dst)
-	dst = append(dst, logVersion, byte(l.Type))
-	dst = binary.BigEndian.AppendUint64(dst, l.Term)
-	dst = binary.BigEndian.AppendUint64(dst, l.Index)
-	var at int64
-	if !l.AppendedAt.IsZero() {
-		at = l.AppendedAt.UnixNano()
-	}
-	dst = binary.BigEndian.AppendUint64(dst, uint64(at))
-	dst = binary.BigEndian.AppendUint32(dst, uint32(len(l.Data)))
-	dst = binary.BigEndian.AppendUint32(dst, uint32(len(l.Extensions)))
-	dst = append(dst, l.Data...)
-	dst = append(dst, l.Extensions...)
-	return binary.BigEndian.AppendUint32(dst, disk.GroupCRC(group, dst[start:]))
-}
-
-func logSize(l *raft.Log) int {
-	return logHeaderSize + len(l.Data) + len(l.Extensions) + disk.CRCSize
-}
-
 // decodeLog checks a record and decodes it; Data and Extensions alias b.
 func decodeLog(b []byte, group uint32, index uint64) (raft.Log, error) {
-	if len(b) < logHeaderSize+disk.CRCSize {
+	if len(b) < disk.LogHeaderSize+disk.CRCSize {
 		return raft.Log{}, disk.ErrShortRecord
 	}
 	body, sum := b[:len(b)-disk.CRCSize], binary.BigEndian.Uint32(b[len(b)-disk.CRCSize:])
 	if disk.GroupCRC(group, body) != sum {
 		return raft.Log{}, disk.ErrBadCRC
 	}
-	if b[0] != logVersion {
+	if b[0] != disk.LogVersion {
 		return raft.Log{}, fmt.Errorf("log record has version %d: %w", b[0], ErrNewerFormat)
 	}
-	l := raft.Log{
-		Type:  raft.LogType(b[1]),
-		Term:  binary.BigEndian.Uint64(b[2:]),
-		Index: binary.BigEndian.Uint64(b[10:]),
-	}
-	if at := int64(binary.BigEndian.Uint64(b[18:])); at != 0 {
-		l.AppendedAt = time.Unix(0, at).UTC()
-	}
-	nData, nExt := uint64(binary.BigEndian.Uint32(b[26:])), uint64(binary.BigEndian.Uint32(b[30:]))
-	if nData+nExt != uint64(len(body)-logHeaderSize) {
+	if disk.LogBodySize(b) != uint64(len(body)) {
 		return raft.Log{}, errors.New("record lengths do not match")
 	}
+	l := disk.LogOf(body)
 	if l.Index != index {
 		return raft.Log{}, fmt.Errorf("record of index %d stored under %d", l.Index, index)
-	}
-	payload := body[logHeaderSize:]
-	if nData > 0 {
-		l.Data = payload[:nData:nData]
-	}
-	if nExt > 0 {
-		l.Extensions = payload[nData:]
 	}
 	return l, nil
 }

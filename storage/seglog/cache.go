@@ -4,6 +4,8 @@ import (
 	"sort"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/edgereel/edgereel/storage/internal/disk"
 )
 
 // tailCache holds a contiguous run of the newest log entries, without copying them. It
@@ -89,7 +91,7 @@ func (c *tailCache) keep(k *chunk, logs []raft.Log) {
 	c.bytes -= k.bytes
 	k.logs, k.bytes = logs, 0
 	for i := range logs {
-		k.bytes += recordSize(&logs[i])
+		k.bytes += disk.LogSize(&logs[i])
 	}
 	c.bytes += k.bytes
 }

@@ -61,7 +61,7 @@ func (h segmentHead) encode() []byte {
 	b = binary.BigEndian.AppendUint64(b, h.size)
 	b = append(b, h.owner[:]...)
 	b = b[:sectorBytes-crcSize]
-	return binary.BigEndian.AppendUint32(b, crc32.Checksum(b, castagnoli))
+	return binary.BigEndian.AppendUint32(b, crc32.Checksum(b, disk.Castagnoli))
 }
 
 func decodeSegmentHead(b []byte) (h segmentHead, err error) {
@@ -69,7 +69,7 @@ func decodeSegmentHead(b []byte) (h segmentHead, err error) {
 		return h, errors.New("file is shorter than its header")
 	}
 	body := b[:sectorBytes-crcSize]
-	if string(b[:4]) != segmentMagic || crc32.Checksum(body, castagnoli) != binary.BigEndian.Uint32(b[len(body):]) {
+	if string(b[:4]) != segmentMagic || crc32.Checksum(body, disk.Castagnoli) != binary.BigEndian.Uint32(b[len(body):]) {
 		return h, errors.New("log segment header has a wrong magic number or checksum")
 	}
 	if b[4] != formatVersion {
@@ -101,7 +101,7 @@ func (h segmentHead) place(offset int64) uint32 {
 	binary.BigEndian.PutUint64(b[:], h.salt)
 	binary.BigEndian.PutUint64(b[8:], h.number)
 	binary.BigEndian.PutUint64(b[16:], uint64(offset))
-	return crc32.Checksum(b[:], castagnoli)
+	return crc32.Checksum(b[:], disk.Castagnoli)
 }
 
 // sealBatch fills in the header of the batch b, whose payload starts at batchHeader.
@@ -111,9 +111,9 @@ func (h segmentHead) sealBatch(b []byte, number uint64, offset int64) {
 	b[4], b[5], b[6], b[7] = formatVersion, 0, 0, 0
 	binary.BigEndian.PutUint64(b[8:], number)
 	binary.BigEndian.PutUint32(b[16:], uint32(len(b)-batchHeader))
-	binary.BigEndian.PutUint32(b[20:], crc32.Update(seed, castagnoli, b[batchHeader:]))
+	binary.BigEndian.PutUint32(b[20:], crc32.Update(seed, disk.Castagnoli, b[batchHeader:]))
 	binary.BigEndian.PutUint32(b[24:], crc32.Update(seed, crc32.IEEETable, b[batchHeader:]))
-	binary.BigEndian.PutUint32(b[28:], crc32.Update(seed, castagnoli, b[:28]))
+	binary.BigEndian.PutUint32(b[28:], crc32.Update(seed, disk.Castagnoli, b[:28]))
 }
 
 var errNoBatch = errors.New("no batch header")
@@ -121,7 +121,7 @@ var errNoBatch = errors.New("no batch header")
 // decodeBatchHead decodes the header of the batch at offset.
 func (h segmentHead) decodeBatchHead(b []byte, offset int64) (batchHead, error) {
 	if len(b) < batchHeader || string(b[:4]) != batchMagic ||
-		crc32.Update(h.place(offset), castagnoli, b[:28]) != binary.BigEndian.Uint32(b[28:]) {
+		crc32.Update(h.place(offset), disk.Castagnoli, b[:28]) != binary.BigEndian.Uint32(b[28:]) {
 		return batchHead{}, errNoBatch
 	}
 	if b[4] != formatVersion {
@@ -141,10 +141,10 @@ func (h segmentHead) payload(b []byte, bh batchHead, offset int64) ([]byte, bool
 		return nil, false
 	}
 	p := b[batchHeader : batchHeader+int(bh.length)]
-	return p, crc32.Update(h.place(offset), castagnoli, p) == bh.sum
+	return p, crc32.Update(h.place(offset), disk.Castagnoli, p) == bh.sum
 }
 
 // castagnoliPoly is the polynomial in the bit order of hash/crc32.
 const castagnoliPoly = crc32.Castagnoli
 
-func crcUpdate(seed uint32, b []byte) uint32 { return crc32.Update(seed, castagnoli, b) }
+func crcUpdate(seed uint32, b []byte) uint32 { return crc32.Update(seed, disk.Castagnoli, b) }

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/edgereel/edgereel/storage/internal/disk"
 	"github.com/edgereel/edgereel/storage/memfs"
 )
 
@@ -32,7 +33,7 @@ func TestOpen_LongLogGone(t *testing.T) {
 		if err := l.Close(); err != nil {
 			t.Fatal(err)
 		}
-		if room := fs.Total() / recordHeader; room >= last {
+		if room := fs.Total() / disk.LogHeaderSize; room >= last {
 			t.Fatalf("the files that are left have room for %d entries: nothing to see", room)
 		}
 		again := openTest(t, cfg).Group(1)

@@ -154,7 +154,7 @@ func (g *Group) encode(logs []*raft.Log) (*request, error) {
 		if l.Index == 0 || l.Index != logs[0].Index+uint64(i) {
 			return nil, fmt.Errorf("store entries of group %d: index %d is not contiguous", g.id, l.Index)
 		}
-		n := recordSize(l)
+		n := disk.LogSize(l)
 		if total += n; n > maxRecordBytes || total > maxCallBytes {
 			return nil, fmt.Errorf("store entries of group %d: entry %d of %d bytes exceeds %d, or the total exceeds %d",
 				g.id, l.Index, n, maxRecordBytes, maxCallBytes)
@@ -169,7 +169,7 @@ func (g *Group) encode(logs []*raft.Log) (*request, error) {
 	}
 	for i, l := range logs {
 		start := len(r.records)
-		r.records = appendRecord(r.records, g.id, l)
+		r.records = disk.AppendLog(r.records, g.id, l)
 		r.places[i] = loc{offset: uint32(start), length: uint32(len(r.records) - start)}
 		r.logs[i] = aliased(*l, r.records[start:])
 	}
@@ -180,7 +180,7 @@ func (g *Group) encode(logs []*raft.Log) (*request, error) {
 // not retain the caller's buffers.
 func aliased(l raft.Log, rec []byte) raft.Log {
 	n, m := len(l.Data), len(l.Extensions)
-	rec = rec[recordHeader : recordHeader+n+m : recordHeader+n+m]
+	rec = rec[disk.LogHeaderSize : disk.LogHeaderSize+n+m : disk.LogHeaderSize+n+m]
 	l.Data, l.Extensions = nil, nil
 	if n > 0 {
 		l.Data = rec[:n:n]

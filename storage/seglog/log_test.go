@@ -460,7 +460,7 @@ func FuzzOpen(f *testing.F) {
 func FuzzDecodeOps(f *testing.F) {
 	b := appendRanges(nil, map[uint32]extent{1: {1, 9}}, []uint32{1})
 	b = appendCut(b, 1, extent{1, 4})
-	rec := appendRecord(nil, 1, entries(5, 5, 1)[0])
+	rec := disk.AppendLog(nil, 1, entries(5, 5, 1)[0])
 	b = appendEntries(b, opAppend, 1, 1, rec)
 	b = appendEntries(b, opCarry, 1, 0, rec)
 	f.Add(append(b, opClose))

@@ -282,7 +282,7 @@ const mostGone = 1024
 // count their entries.
 func (s *scan) mostEntries() uint64 {
 	gone := min(s.log.order[0].head.number, mostGone)
-	return (s.total + gone*uint64(max(s.log.cfg.SegmentBytes, defaultSegmentBytes))) / recordHeader
+	return (s.total + gone*uint64(max(s.log.cfg.SegmentBytes, defaultSegmentBytes))) / disk.LogHeaderSize
 }
 
 // ranges handles the index ranges of all logs, which are stored at the start of every
