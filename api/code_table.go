@@ -217,7 +217,7 @@ var codes = []Code{
 	{"second_person_required", notApplied, connect.CodeFailedPrecondition, plain, "Have a different approver confirm the change."},
 	{"wrong_state", notApplied, connect.CodeFailedPrecondition, plain, "Check the release's current phase, which does not allow this transition."},
 	{"stale", notApplied, connect.CodeFailedPrecondition, plain, "The release has changed. Check its current state before you retry."},
-	{"stale_profile", retryable, connect.CodeUnavailable, plain, "Retry the same request at an upgraded node that can reach the registry."},
+	{"stale_profile", retryable, connect.CodeUnavailable, plain, "Retry the same request at a node that can reach the registry."},
 	{"stale_release", notApplied, connect.CodeFailedPrecondition, plain, "Promote or roll back the game's release instead: the registry decides which build runs."},
 	{"too_many", notApplied, connect.CodeFailedPrecondition, plain, "Stay within the limit given in the error message."},
 	{"id_reused", notApplied, connect.CodeFailedPrecondition, plain, "Use a unique id for each operation."},

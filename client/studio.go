@@ -113,8 +113,7 @@ type Pushed struct {
 // final message. It calls tell with the progress of the upload (stage "upload", in
 // bytes) and of the check, and with the stage "waiting" while the nodes are busy with
 // other checks. If the node fails, Push uploads to another node and follows the same
-// check there. It is safe to retry. From ledger version 6, canceling ctx does not stop the
-// check.
+// check there. It is safe to retry. Canceling ctx does not stop the check.
 func (s *Studio) Push(ctx context.Context, p Pushed, tell func(*edgereelv1.PushResponse)) (*edgereelv1.PushResponse, error) {
 	r := s.newRoute()
 	defer r.end()

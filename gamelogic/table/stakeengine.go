@@ -52,7 +52,7 @@ type ImportConfig struct {
 	ID, Release, Name string
 	// Family and Variant must be both set or both empty.
 	Family, Variant string
-	// UnitStake lets the table be played at any stake, from ledger version 6. Without it,
+	// UnitStake lets the table be played at any stake. Without it,
 	// only stakes at which every cost and payout is a whole amount are accepted.
 	UnitStake bool
 	// HoldWins keeps a winning round open, with its win in escrow, until ActionCollect.

@@ -34,7 +34,7 @@ type SeamlessWallet struct {
 	// arrives late. The default is a day.
 	RepeatCancelSeconds int64 `json:"repeat_cancel_seconds,omitempty" koanf:"repeat_cancel_seconds" yaml:"repeat_cancel_seconds,omitempty"`
 	// PromoTypes sends new free rounds as PROMOWITHDRAW, PROMODEPOSIT and PROMOCANCEL, as Valkyrie
-	// does. It takes effect once ledger version 8 is active.
+	// does.
 	PromoTypes bool `json:"promo_types,omitempty" koanf:"promo_types" yaml:"promo_types,omitempty"`
 }
 

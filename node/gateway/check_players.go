@@ -45,7 +45,7 @@ func (o outboxes) CheckPlayers(ctx context.Context, req *edgereelv1.CheckPlayers
 			res, err := o.readDirectory(ctx, shard, &edgereelv1.ReadDirectoryRequest{Lookups: lookups[shard.ID]}, leaderFirst)
 			found := res.GetByLookup()
 			if err != nil || len(found) != len(places[shard.ID]) {
-				errs[i] = cmp.Or[error](err, api.Refuse("unknown_procedure", "the leader of shard %d cannot check players until it is upgraded", shard.ID))
+				errs[i] = cmp.Or[error](err, api.Refuse("unavailable", "the player directory in shard %d answered for only some of the players", shard.ID))
 				return
 			}
 			for k, place := range places[shard.ID] {

@@ -55,7 +55,7 @@ func (g *Gateway) readDirectory(ctx context.Context, shard router.Shard, req *ed
 	}
 	if replica == nil {
 		err := g.callAsOperator(ctx, shard, req, res)
-		if err == nil || api.DetailOf(err).GetCode() == "unknown_procedure" { // the leader is not upgraded yet
+		if err == nil {
 			return res, nil
 		}
 		if isRedirect(err) {

@@ -9,8 +9,6 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/node/leader"
-	"github.com/edgereel/edgereel/node/registry"
-	"github.com/edgereel/edgereel/wallet"
 )
 
 // fixedStatement is a shard that responds to every call with the same statement.
@@ -41,14 +39,4 @@ func TestWatchWallet_SeamlessBehindAnEdge(t *testing.T) {
 	if !strings.Contains(text, `"-70"`) || !strings.Contains(text, `"930"`) {
 		t.Errorf("the player sees %s", text)
 	}
-}
-
-// seamlessRegistry has only the seamless operator acme.
-type seamlessRegistry struct{ emptyRegistry }
-
-func (seamlessRegistry) State() *registry.State {
-	profile := wallet.EncodeOp(&wallet.Operator{Operator: "acme", Settings: &wallet.OperatorSettings{Revision: 1, SeamlessCluster: "test"}})
-	state, _ := registry.NewState().Apply(&registry.Op{Version: int(registry.SupportedRules()), ID: "1", Person: "ann", Found: &registry.Found{}})
-	state, _ = state.Apply(&registry.Op{Version: int(registry.SupportedRules()), ID: "2", Person: "ann", PutOperator: &registry.PutOperator{Profile: profile, Summary: "created"}})
-	return state
 }

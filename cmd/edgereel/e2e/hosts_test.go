@@ -117,9 +117,10 @@ func (h *hosts) start(node string) {
 
 func (h *hosts) end(node string) { h.hand[node].end(h.t, syscall.SIGTERM) }
 
-// runAt runs a command with a cluster file that lists only one node.
-func (h *hosts) runAt(node string, args ...string) result {
+// runAtJoined runs a command with a cluster file that lists only the node eu-2.
+func (h *hosts) runAtJoined(args ...string) result {
 	h.t.Helper()
+	const node = "eu-2"
 	file, path := h.readFile(), filepath.Join(h.dir, node+".json")
 	file.Nodes = []clusterfile.Node{{Node: node, Region: regionOf(node), API: h.address(node)}}
 	h.must(clusterfile.Write(path, file))

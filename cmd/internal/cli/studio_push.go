@@ -125,8 +125,7 @@ func (p *studioPush) Run(ctx context.Context, std *streams) error {
 		fmt.Fprintln(std.err, note)
 	}
 	parcel.Pushed.Person, parcel.Pushed.Rounds = person, uint64(p.Rounds)
-	// Cancel the call on a signal. Otherwise a node before ledger version 6 would keep
-	// checking the module until the connection times out.
+	// Cancel the call on a signal, so that the command can say how to reattach.
 	ctx, stop := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	show := &studio.PushProgress{Out: std.err, Live: isTerminal(std.err), Now: time.Now}

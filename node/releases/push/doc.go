@@ -15,8 +15,7 @@
 //
 // A [Service] is safe for concurrent use. It admits one module at a time and tells other
 // pushes to retry later. With [Background], a push then only follows the check, which
-// continues if the caller disconnects. Otherwise, and before ledger version 6, the push runs
-// the check itself and an unproved release is rejected.
+// continues if the caller disconnects. Otherwise the push runs the check itself.
 //
 // # Durability
 //

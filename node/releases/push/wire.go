@@ -22,7 +22,6 @@ const (
 // module applies tighter limits, which depend on its execution profile.
 const MaxModuleBytes = 16 << 20
 
-
 // ChildJob is what a child reads from its standard input.
 type ChildJob struct {
 	Version   int    `json:"version"`

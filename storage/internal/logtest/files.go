@@ -33,7 +33,7 @@ func DamageAt(t *testing.T, path string, at int) {
 // Replace overwrites a file, even if it is read-only.
 func Replace(t testing.TB, path string, b []byte) {
 	t.Helper()
-	if err := errors.Join(os.Chmod(path, 0o600), os.WriteFile(path, b, 0o600)); err != nil {
+	if err := errors.Join(os.Chmod(path, 0o600), os.WriteFile(path, b, 0o600)); err != nil { //nolint:gosec // a test's own file
 		t.Fatal(err)
 	}
 }
