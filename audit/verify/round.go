@@ -4,12 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/gamelogic/record"
+	"github.com/edgereel/edgereel/internal/wait"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -86,6 +88,7 @@ func export(ctx context.Context, cfg Config, want wallet.Ref, withProof bool) (*
 			best, bestNode = got.res, got.node
 		}
 	}
+	began, someSilent := time.Now(), false
 	for unasked, pending := cfg.Nodes, 0; (len(unasked) > 0 || pending > 0) && !revealsSeed(best); {
 		if len(unasked) > 0 {
 			name := unasked[0]
@@ -98,11 +101,15 @@ func export(ctx context.Context, cfg Config, want wallet.Ref, withProof bool) (*
 			consider(got)
 		case <-time.After(nodePatience):
 			if best != nil && len(unasked) == 0 {
-				// The slow node may be the leader. By now, a follower has had time to catch up.
-				pending = 0
-				consider(exportAt(ctx, cfg, bestNode, want, withProof))
+				pending, someSilent = 0, true
 			}
 		}
+	}
+	// A node that was slow or failed may be the leader, so give the best follower time to catch up.
+	someFailed := slices.ContainsFunc(failures, func(err error) bool { return client.EffectOf(err) != client.NotApplied })
+	if mayLag := best != nil && !revealsSeed(best) && (someSilent || someFailed); mayLag {
+		wait.For(ctx, nodePatience-time.Since(began))
+		consider(exportAt(ctx, cfg, bestNode, want, withProof))
 	}
 	switch {
 	case best == nil:

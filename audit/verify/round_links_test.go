@@ -381,7 +381,13 @@ func TestRound_PrefersTheMostAdvancedReplica(t *testing.T) {
 
 // A follower learns of a commit shortly after the client does, and a node's first signature
 // takes a second because it publishes its key.
-func TestProof_IsCurrentDespiteASlowLeader(t *testing.T) {
+func TestProof_IsCurrentDespiteASlowLeader(t *testing.T) { expectCurrentProof(t, time.Minute) }
+
+func TestProof_IsCurrentDespiteAFailingLeader(t *testing.T) { expectCurrentProof(t, nodePatience/10) }
+
+// expectCurrentProof lets both followers lag, while calls to the leader fail after the given time.
+func expectCurrentProof(t *testing.T, failsAfter time.Duration) {
+	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		c := newCasino(t, wallet.Version)
 		id := c.open("acme", 1)
@@ -400,7 +406,7 @@ func TestProof_IsCurrentDespiteASlowLeader(t *testing.T) {
 			}
 		}
 		c.down["ap"] = true
-		cfg := client.Config{HTTP: c.world, Budget: time.Minute, AttemptTimeout: time.Minute}
+		cfg := client.Config{HTTP: c.world, Budget: failsAfter, AttemptTimeout: failsAfter}
 		for _, name := range nodeNames {
 			cfg.Nodes = append(cfg.Nodes, client.Node{Name: name, Region: name, Address: name + ":1"})
 		}
