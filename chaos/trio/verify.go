@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/wait"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -58,36 +59,32 @@ func judge(sh *wallet.Shard, shard uint32, seats []*benchClient) error {
 	return nil
 }
 
-// sameChain waits until all replicas of a shard reach one sequence number, and then
-// compares their chain hashes. It waits for the journals too, because they lag
-// slightly behind the in-memory ledger state.
+// sameChain waits until every replica has journaled all that any of them has applied by now, and
+// then compares their chain hashes. It does not wait for the shard to rest, because the leader may
+// go on moving keys to files.
 func (c *Cluster) sameChain(ctx context.Context, shard uint32) error {
 	ctx, cancel := context.WithTimeout(ctx, catchUp)
 	defer cancel()
-	tick := time.NewTicker(20 * time.Millisecond)
-	defer tick.Stop()
-	for {
-		heads := make([]wallet.Head, len(c.nodes))
-		journaled, journals := make([]uint64, len(c.nodes)), make([][32]byte, len(c.nodes))
-		level := true
-		for i, r := range c.nodes {
-			r.Group(shard).View(func(sh *wallet.Shard) { heads[i] = sh.Head() })
-			journaled[i], journals[i] = r.journals[shard].Last()
-			level = level && heads[i].Seq == heads[0].Seq && journaled[i] == heads[0].Seq
-		}
-		if level {
-			for i, h := range heads {
-				if h.Hash != heads[0].Hash || wallet.Hash(journals[i]) != heads[0].Hash {
-					return fmt.Errorf("%w: %s and %s differ in shard %d at sequence %d",
-						ErrLedger, c.members[0].name, c.members[i].name, shard, h.Seq)
-				}
+	heads, last := make([]wallet.Head, len(c.nodes)), uint64(0)
+	for i, r := range c.nodes {
+		r.Group(shard).View(func(sh *wallet.Shard) { heads[i] = sh.Head() })
+		last = max(last, heads[i].Seq)
+	}
+	for i, r := range c.nodes {
+		for seq, _ := r.journals[shard].Last(); seq < last; seq, _ = r.journals[shard].Last() {
+			if !wait.For(ctx, 20*time.Millisecond) {
+				return fmt.Errorf("%s has journaled only %d of the %d records of shard %d: %w", c.members[i].name, seq, last, shard, ctx.Err())
 			}
-			return nil
 		}
-		select {
-		case <-ctx.Done():
-			return fmt.Errorf("replicas of shard %d did not converge, journals at %v: %w", shard, journaled, ctx.Err())
-		case <-tick.C:
+		for k, head := range heads {
+			record, err := r.journals[shard].Get(head.Seq)
+			if err != nil {
+				return fmt.Errorf("read the journal of %s: %w", c.members[i].name, err)
+			}
+			if wallet.Hash(record.Hash()) != head.Hash {
+				return fmt.Errorf("%w: %s and %s differ in shard %d at sequence %d", ErrLedger, c.members[k].name, c.members[i].name, shard, head.Seq)
+			}
 		}
 	}
+	return nil
 }
