@@ -66,7 +66,7 @@ func TestShare(t *testing.T) {
 func TestRelease_Usage(t *testing.T) {
 	t.Setenv("EDGEREEL_CLUSTER", filepath.Join(t.TempDir(), "none.json"))
 	for _, c := range []struct{ args, want string }{
-		{"release comet-spins", "write GAME@VERSION"},
+		{"show comet-spins", "write GAME@VERSION"},
 		{"canary comet-spins@1.0.0 --person ann", "--share"},
 		{"canary comet-spins@1.0.0 --share 5 --person ann", "is not a percentage"},
 		{"push none.wasm --par none.json", "none.wasm"},
