@@ -163,9 +163,6 @@ func TestCodes_AreThoseOfTheSource(t *testing.T) {
 		}
 	}
 	delete(used, "no_way_back") // only nodes send it to each other
-	// The ledger reserves these and never gives them.
-	delete(used, "stale_step")
-	delete(used, "unknown_module_digest")
 	for _, c := range api.Codes() {
 		if used[c.Name] == "" {
 			t.Errorf("%s is listed twice, or nothing answers with it", c.Name)

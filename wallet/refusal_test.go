@@ -427,7 +427,7 @@ func TestCodes_AllProduced(t *testing.T) {
 		}
 		ast.Inspect(file, visit)
 	}
-	if found != 67 {
-		t.Errorf("%d codes in the source; this test knows 67", found)
+	if found != 65 {
+		t.Errorf("%d codes in the source; this test knows 65", found)
 	}
 }

@@ -65,26 +65,41 @@ func judge(sh *wallet.Shard, shard uint32, seats []*benchClient) error {
 func (c *Cluster) sameChain(ctx context.Context, shard uint32) error {
 	ctx, cancel := context.WithTimeout(ctx, catchUp)
 	defer cancel()
-	heads, last := make([]wallet.Head, len(c.nodes)), uint64(0)
-	for i, r := range c.nodes {
-		r.Group(shard).View(func(sh *wallet.Shard) { heads[i] = sh.Head() })
-		last = max(last, heads[i].Seq)
+	head := func(node int) (head wallet.Head) {
+		c.nodes[node].Group(shard).View(func(sh *wallet.Shard) { head = sh.Head() })
+		return head
 	}
-	for i, r := range c.nodes {
-		for seq, _ := r.journals[shard].Last(); seq < last; seq, _ = r.journals[shard].Last() {
-			if !wait.For(ctx, 20*time.Millisecond) {
-				return fmt.Errorf("%s has journaled only %d of the %d records of shard %d: %w", c.members[i].name, seq, last, shard, ctx.Err())
-			}
+	var newest wallet.Head
+	for i := range c.nodes {
+		if own := head(i); own.Seq > newest.Seq {
+			newest = own
 		}
-		for k, head := range heads {
-			record, err := r.journals[shard].Get(head.Seq)
-			if err != nil {
-				return fmt.Errorf("read the journal of %s: %w", c.members[i].name, err)
-			}
-			if wallet.Hash(record.Hash()) != head.Hash {
-				return fmt.Errorf("%w: %s and %s differ in shard %d at sequence %d", ErrLedger, c.members[k].name, c.members[i].name, shard, head.Seq)
-			}
+	}
+	for i := range c.nodes {
+		if err := c.awaitInJournal(ctx, i, shard, newest); err != nil {
+			return err
 		}
+		if err := c.awaitInJournal(ctx, i, shard, head(i)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// awaitInJournal waits until a node's journal has reached a head, and compares the hash there.
+func (c *Cluster) awaitInJournal(ctx context.Context, node int, shard uint32, head wallet.Head) error {
+	name, journal := c.members[node].name, c.nodes[node].journals[shard]
+	for seq, _ := journal.Last(); seq < head.Seq; seq, _ = journal.Last() {
+		if !wait.For(ctx, 20*time.Millisecond) {
+			return fmt.Errorf("%s has journaled only %d of the %d records of shard %d: %w", name, seq, head.Seq, shard, ctx.Err())
+		}
+	}
+	record, err := journal.Get(head.Seq)
+	if err != nil {
+		return fmt.Errorf("read the journal of %s: %w", name, err)
+	}
+	if wallet.Hash(record.Hash()) != head.Hash {
+		return fmt.Errorf("%w: %s differs in shard %d at sequence %d", ErrLedger, name, shard, head.Seq)
 	}
 	return nil
 }

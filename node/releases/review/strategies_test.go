@@ -11,7 +11,7 @@ import (
 )
 
 func TestOf_ShowsTheRangeOverStrategies(t *testing.T) {
-	const game = "../../../../gamelogic/gate/testdata/closed-boxes"
+	const game = "../../../gamelogic/gate/testdata/closed-boxes"
 	wasm, wasmErr := os.ReadFile(game + ".wasm")
 	sheet, sheetErr := os.ReadFile(game + ".json")
 	if wasmErr != nil || sheetErr != nil {
