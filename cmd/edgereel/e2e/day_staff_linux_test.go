@@ -16,7 +16,7 @@ func (d *day) hireStaff() {
 	for _, operator := range dayBrands {
 		d.ok(d.run("operator", "set", operator, "--second-approver", "true", "--reason", "payout policy"))
 	}
-	d.expectAudit("sre: SetBrand")
+	d.expectAudit("sre: operator changed")
 	if d.foundedOnV020() { // later releases have the policy in their plan
 		d.ok(d.run("cluster", "approvals", "by-token", "--reason", "all staff have tokens"))
 		d.expectAudit("sre: approvals changed")

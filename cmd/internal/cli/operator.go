@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -12,6 +13,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/node/brands/brandfile"
 )
 
@@ -195,7 +197,7 @@ func (r reachFlags) setBrand(ctx context.Context, std *streams, req *edgereelv1.
 		return err
 	}
 	defer closeClient(c)
-	res, err := c.Operator(file.OperatorToken).SetBrand(ctx, req)
+	res, err := sendBrandChange(ctx, c.Operator(file.OperatorToken).SetBrand, req)
 	if err != nil {
 		return err
 	}
@@ -217,6 +219,25 @@ func (r reachFlags) setBrand(ctx context.Context, std *streams, req *edgereelv1.
 		}
 	}
 	return err
+}
+
+// sendBrandChange names only the removals that the node asks for, because a large file turns off
+// more keys than a request can list.
+func sendBrandChange(
+	ctx context.Context, send func(context.Context, *edgereelv1.SetBrandRequest) (*edgereelv1.SetBrandResponse, error), req *edgereelv1.SetBrandRequest,
+) (*edgereelv1.SetBrandResponse, error) {
+	allowed := req.GetAllowRemoval()
+	req.AllowRemoval = nil
+	res, err := send(ctx, req)
+	if client.CodeOf(err) != "invalid" {
+		return res, err
+	}
+	refusal := err.Error()
+	req.AllowRemoval = slices.DeleteFunc(allowed, func(name string) bool { return !strings.Contains(refusal, name) })
+	if len(req.GetAllowRemoval()) == 0 {
+		return res, err
+	}
+	return send(ctx, req)
 }
 
 func readBrandFile[T any](path string, read func(io.Reader) (*T, error)) (*T, error) {
