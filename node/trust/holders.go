@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/edgereel/edgereel/api"
@@ -16,9 +17,11 @@ import (
 	"github.com/edgereel/edgereel/node/trust/keystore"
 )
 
-// printable matches the names of token holders and nodes that are safe to show in the
-// audit log.
-var printable = regexp.MustCompile(`^[^\pC]{1,128}$`)
+// printablePattern is compiled on first use, because that would slow down the start of every command.
+var printablePattern = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[^\pC]{1,128}$`) })
+
+// isPrintable reports whether the name of a token holder or a node is safe to show in the audit log.
+func isPrintable(name string) bool { return printablePattern().MatchString(name) }
 
 // signed is a request that names the responsible person and a reason.
 type signed interface {
@@ -102,7 +105,7 @@ func (s *Service) edgeToken(caller token.Claims) (*edgereelv1.LoginResponse, err
 // number.
 func (s *Service) IssueToken(ctx context.Context, req *edgereelv1.IssueTokenRequest) (*edgereelv1.IssueTokenResponse, error) {
 	holder, life := req.GetHolder(), time.Duration(req.GetTtlSeconds())*time.Second
-	if !printable.MatchString(holder) || life == 0 {
+	if !isPrintable(holder) || life == 0 {
 		return nil, api.Refuse("invalid", "a token needs a holder of 1 to 128 printable characters, and a time to live")
 	}
 	claims, err := keystore.NewClaims(req, s.hasOperator(ctx, holder), s.Registry.State().Studio(holder) != nil)

@@ -83,7 +83,7 @@ func (s *Service) checkInvitation(node string, i keystore.Invitation) error {
 		return api.Refuse("invalid", "only a voter can replace a node, which must be another voter from %q", voters)
 	case !i.Votes() && slices.Contains(voters, node):
 		return api.Refuse("invalid", "%s votes: give the edge another name", node)
-	case !printable.MatchString(i.Address):
+	case !isPrintable(i.Address):
 		return api.Refuse("invalid", "the address is not a host:port")
 	case s.alive(node):
 		return errRuns(node)

@@ -15,7 +15,7 @@ import (
 // refuses a request that would invalidate the caller's own access token.
 func (s *Service) Revoke(ctx context.Context, req *edgereelv1.RevokeRequest) (*edgereelv1.RevokeResponse, error) {
 	named := slices.DeleteFunc([]string{req.GetNode(), req.GetHolder(), req.GetTokenKey()}, func(name string) bool { return name == "" })
-	if len(named) != 1 || !printable.MatchString(named[0]) {
+	if len(named) != 1 || !isPrintable(named[0]) {
 		return nil, api.Refuse("invalid", "name exactly one of node, holder and token_key")
 	}
 	e := eventOf(ctx, req)
