@@ -20,6 +20,9 @@ func (n *NodeCaller) Hold(ctx context.Context, held bool) (pending []uint32, err
 func (n *NodeCaller) Activate(ctx context.Context) (pending []uint32, err error) {
 	request := &edgereelv1.HoldRequest{AcceptsLowerRtp: true}
 	res, err := invoke(ctx, &n.handle, oneAttempt("hold"), (*node).Hold, request)
+	if CodeOf(err) == "unknown_field" { // v0.8.0, whose activation switches nothing
+		return n.Hold(ctx, false)
+	}
 	return res.GetPending(), err
 }
 

@@ -55,6 +55,9 @@ func rollThrough(t *testing.T, pause string, window time.Duration) {
 	h.ok(c.run("ledger", "verify", "--checkpoint", checkpoint))
 	for _, to := range []string{programRelease, from.Version, programRelease} {
 		figures("to "+to, func() { c.upgrade(to, builds[to], pause) })
+		if to == from.Version { // this build's command also ends the hold of that release
+			h.ok(c.run("cluster", "activate", "--approvals", "by-name"))
+		}
 	}
 	// Nodes that were restarted by hand have no such file, and must still wait for the approvals' choice.
 	for _, n := range c.file.Nodes {

@@ -22,7 +22,7 @@ const (
 type rebalanceReport struct {
 	Schema int               `json:"schema"`
 	State  string            `json:"state"` // planned, finished or canceled
-	Plan   string            `json:"plan"`  // the ID for --plan
+	Plan   string            `json:"plan"`  // the ID for --plan-id
 	Moves  []shardMoveReport `json:"moves"`
 	Done   int               `json:"done"`  // the number of finished moves
 	Hosts  []placedHost      `json:"hosts"` // the voters after the moves
