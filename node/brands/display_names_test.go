@@ -73,3 +73,13 @@ func TestOvertake_KeepsDisplayNames(t *testing.T) {
 		t.Errorf("the registry has %+v: %v", got.Settings, err)
 	}
 }
+
+func TestOvertake_WaitsUntilTheRegistryIsRead(t *testing.T) {
+	s := storeWithRules(int(registry.SupportedRules()))
+	held := commitTiers(t, s, namedTier("mini", "Klein"), "").Profile.ForShards()
+	empty := &localRegistry{registry.NewState()}
+	s.Registry = empty
+	if err := s.Overtake(t.Context(), []wallet.Operator{*held}); err != nil || empty.state.Seq() != 0 {
+		t.Errorf("an empty copy led to %d changes: %v", empty.state.Seq(), err)
+	}
+}

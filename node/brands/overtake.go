@@ -11,6 +11,9 @@ import (
 // Overtake repairs the registry if it lacks any of the profiles that a shard holds.
 func (s *Store) Overtake(ctx context.Context, held []wallet.Operator) (err error) {
 	state := s.Registry.State()
+	if state.Replaying() {
+		return nil
+	}
 	for _, have := range held {
 		if stored := state.Operator(have.Operator); isAhead(&have, stored) {
 			err = errors.Join(err, s.overtake(ctx, &have, stored))

@@ -67,6 +67,10 @@ func SupportedRules() uint32 { return newestRules }
 // Rules returns the version of the active rules.
 func (s *State) Rules() uint32 { return uint32(s.rules) }
 
+// Replaying reports whether this is a copy that is empty, or has not reached the rules that every
+// serving registry follows. Nothing may be concluded from what it lacks.
+func (s *State) Replaying() bool { return s.rules < MinRules }
+
 // Activated reports whether the state needs no newer rules from this build.
 func (s *State) Activated() bool { return s.rules >= newestRules }
 

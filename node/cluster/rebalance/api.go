@@ -106,7 +106,7 @@ func (s *Service) plan(ctx context.Context, p *placement.Placement, asked *edger
 	for _, h := range asked.GetHomes() {
 		goal.Homes[h.GetShard()] = h.GetRegion()
 	}
-	if goal.Areas, err = s.areasOf(asked.GetAreas()); err != nil {
+	if goal.Areas, err = s.areasOf(ctx, asked.GetAreas()); err != nil {
 		return nil, err
 	}
 	after, moves, err := planner.Plan(p, goal)

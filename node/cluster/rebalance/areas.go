@@ -56,9 +56,16 @@ func (s *Service) foundAreas(ctx context.Context) (errs error) {
 }
 
 // areasOf converts the areas of a goal.
-func (s *Service) areasOf(asked []*edgereelv1.Area) (placement.Areas, error) {
-	if err := s.roster.Registry.State().CheckAreas(); err != nil && len(asked) > 0 {
-		return nil, api.Refuse("not_activated", "%s", err)
+func (s *Service) areasOf(ctx context.Context, asked []*edgereelv1.Area) (placement.Areas, error) {
+	if len(asked) > 0 {
+		s.roster.Registry.CatchUp(ctx)
+		state := s.roster.Registry.State()
+		if state.Replaying() {
+			return nil, api.Refuse("registry_unavailable", "this node has not read the registry yet")
+		}
+		if err := state.CheckAreas(); err != nil {
+			return nil, api.Refuse("not_activated", "%s", err)
+		}
 	}
 	areas := placement.Areas{}
 	for _, area := range asked {
