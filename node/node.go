@@ -298,6 +298,12 @@ func (n *Node) Group(shard uint32) *consensus.Group {
 // the node allows. Like [Node.Group], it is meant for simulations.
 func (n *Node) RegistryActivated() bool { return n.registry.State().Rules() >= n.hold.MaxRules() }
 
+// AwaitsGames reports whether the registry of a new cluster has yet to record the built-in games.
+// It is meant for simulations too.
+func (n *Node) AwaitsGames() bool {
+	return len(n.opts.Games) > 0 && len(n.registry.State().Games()) == 0
+}
+
 // Status returns this node's view of the cluster.
 func (n *Node) Status(ctx context.Context, req *edgereelv1.StatusRequest) (*edgereelv1.StatusResponse, error) {
 	return n.cluster.Status(ctx, req)

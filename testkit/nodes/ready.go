@@ -41,6 +41,9 @@ func checkReady(ctx context.Context, all []*node.Node) error {
 		if !n.RegistryActivated() {
 			return fmt.Errorf("the registry is not activated on %s", name)
 		}
+		if n.AwaitsGames() {
+			return fmt.Errorf("the registry has no games on %s", name)
+		}
 		seqs = append(seqs, registry.GetRegistrySeq())
 	}
 	if slices.Min(seqs) != slices.Max(seqs) {
