@@ -178,11 +178,6 @@ func (o *outbox) remove(id ItemID) {
 	o.items = slices.DeleteFunc(o.items, func(item OutboxItem) bool { return item.ItemID == id })
 }
 
-// cancel irrevocably replaces a bet with its cancellation.
-func (s *Shard) cancel(bet *OutboxItem) {
-	*bet = OutboxItem{ItemID: ItemID{bet.Bet, ItemCancel}, Game: bet.Game, GrantID: bet.GrantID, AmountMinor: bet.AmountMinor, Epoch: s.epoch, TimeMS: s.nowMS}
-}
-
 // indexOutbox records whether a seamless wallet has items. Their count is packed first.
 func (s *Shard) indexOutbox(a *account) {
 	switch {

@@ -113,20 +113,6 @@ func (s *Shard) followRound(a *account, c roundChange) CasinoResult {
 	return CasinoResult{Bet: bet, BalanceMinor: box.balanceMinor}
 }
 
-// cancelDebit cancels the bet of a round whose first step failed.
-func (s *Shard) cancelDebit(a *account, debit Debit) CasinoResult {
-	if !a.seamless() {
-		return CasinoResult{}
-	}
-	box := outboxOf(a)
-	if bet := box.find(ItemID{debit.Bet, ItemBet}); bet != nil {
-		box.balanceMinor = saturatingAdd(debit.BalanceMinor, bet.AmountMinor)
-		s.cancel(bet)
-	}
-	a.packedOutbox = box.pack()
-	return CasinoResult{Bet: debit.Bet, BalanceMinor: box.balanceMinor}
-}
-
 // betOf returns the bet of an open round, or zero if the wallet is not seamless.
 func betOf(a *account, round uint64) BetID {
 	if a.seamless() {
