@@ -9,8 +9,8 @@ import (
 	"go.etcd.io/bbolt"
 )
 
-// The golden files were written by version 1 and must be readable for ever.
-// EDGEREEL_WRITE_GOLDEN=1 writes them anew, which only a new version may do,
+// The golden files were written by version 1 and must stay readable.
+// EDGEREEL_WRITE_GOLDEN=1 rewrites them, which only a new version may do,
 // under a new name.
 const goldenNode = "testdata/node-v1.db"
 

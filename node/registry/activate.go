@@ -16,14 +16,14 @@ const rulesEvery = time.Second
 // plain.Config.Opening. If a member has an older build, it gets the leadership instead, because it
 // can still serve the registry.
 func (s *Service) Opening(ctx context.Context) error {
-	if s.State().rules >= MinRules {
+	if !s.State().Replaying() {
 		return nil
 	}
 	if err := s.awaitTime(ctx); err != nil {
 		return err
 	}
 	older, err := s.activate(ctx)
-	if s.State().rules >= MinRules {
+	if !s.State().Replaying() {
 		return nil
 	}
 	if older != "" {

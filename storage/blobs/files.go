@@ -55,7 +55,7 @@ func (d folder) SyncDir() error {
 	return errors.Join(d.sync(f), f.Close())
 }
 
-func (d folder) Folder(name string, create bool) (storage.FS, error) {
+func (d folder) Subdirectory(name string, create bool) (storage.FS, error) {
 	inside := folder{storage.Dir(filepath.Join(string(d.Dir), name)), d.sync}
 	if !create {
 		return inside, nil

@@ -135,7 +135,7 @@ func (s *Store) makeFolders() error {
 
 // list returns the names in a subdirectory.
 func (s *Store) list(name string) ([]string, error) {
-	inside, err := s.files.Folder(name, false)
+	inside, err := s.files.Subdirectory(name, false)
 	if err != nil {
 		return nil, err
 	}
@@ -220,7 +220,7 @@ func finish(f storage.File, err error) error {
 // install durably renames a complete, synced file to its final name.
 func (s *Store) install(from string, d Digest) error {
 	to := nameOf(d)
-	dir, err := s.files.Folder(path.Dir(to), true)
+	dir, err := s.files.Subdirectory(path.Dir(to), true)
 	if err != nil {
 		return err
 	}
@@ -262,7 +262,7 @@ func (s *Store) settle(d Digest) error {
 
 // syncNames syncs the directory that contains a blob.
 func (s *Store) syncNames(d Digest) error {
-	dir, err := s.files.Folder(path.Dir(nameOf(d)), false)
+	dir, err := s.files.Subdirectory(path.Dir(nameOf(d)), false)
 	if err != nil {
 		return err
 	}

@@ -25,7 +25,7 @@ func (d journalDir) Open(name string, create bool) (disk.File, error) {
 	return f, err
 }
 
-func (d journalDir) Folder(name string, create bool) (disk.FS, error) {
+func (d journalDir) Subdirectory(name string, create bool) (disk.FS, error) {
 	dir := filepath.Join(string(d.Dir), name)
 	if !create {
 		return disk.Dir(dir), nil
@@ -148,7 +148,7 @@ func (jf *journalFiles) syncNames(folder string) error {
 	if folder == "." {
 		return jf.fsync(jf.SyncDir)
 	}
-	inside, err := jf.Folder(folder, false)
+	inside, err := jf.Subdirectory(folder, false)
 	if err != nil {
 		return err
 	}
@@ -157,7 +157,7 @@ func (jf *journalFiles) syncNames(folder string) error {
 
 // drop removes a subdirectory and its files.
 func (jf *journalFiles) drop(folder string) error {
-	inside, err := jf.Folder(folder, false)
+	inside, err := jf.Subdirectory(folder, false)
 	if err != nil {
 		return err
 	}

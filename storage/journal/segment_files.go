@@ -119,7 +119,7 @@ func (jf *journalFiles) loadSealed(first uint64, check bool) (sealedSegment, err
 func (jf *journalFiles) writeSegment(name string, data []byte) error {
 	temp := ".segment" + tempMark + "new"
 	if path.Dir(name) == stagedName {
-		if _, err := jf.Folder(stagedName, true); err != nil {
+		if _, err := jf.Subdirectory(stagedName, true); err != nil {
 			return err
 		}
 		temp = stagedName + "/" + incomingMark + "new"
@@ -173,7 +173,7 @@ func (jf *journalFiles) readStaged(first uint64, check bool) (sealedSegment, err
 // listStaged returns the first sequences of the staged segments in order, and removes the
 // temporary files of interrupted installations. The caller holds installing.
 func (jf *journalFiles) listStaged() (firsts []uint64, err error) {
-	staged, err := jf.Folder(stagedName, false)
+	staged, err := jf.Subdirectory(stagedName, false)
 	var names []string
 	if err == nil {
 		names, err = staged.List()
@@ -195,7 +195,7 @@ func (jf *journalFiles) listStaged() (firsts []uint64, err error) {
 // keepDamaged moves an incomplete or corrupt file out of the journal. It may hold the last
 // copy of some records, so it is kept until no segment is missing.
 func (jf *journalFiles) keepDamaged(name, newName string) error {
-	if _, err := jf.Folder(disk.DamagedName, true); err != nil {
+	if _, err := jf.Subdirectory(disk.DamagedName, true); err != nil {
 		return err
 	}
 	return jf.Rename(name, disk.DamagedName+"/"+newName)

@@ -30,7 +30,7 @@ func (l *loading) setAside(bad uint64, cause error) error {
 		return err
 	}
 	for _, name := range []string{stagedName, disk.DamagedName} {
-		if _, err := l.files.Folder(name, true); err != nil {
+		if _, err := l.files.Subdirectory(name, true); err != nil {
 			return err
 		}
 	}

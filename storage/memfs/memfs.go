@@ -148,8 +148,8 @@ func (m *FS) list(in string) []string {
 	return slices.Collect(maps.Keys(names))
 }
 
-// Folder returns a subdirectory. Subdirectories exist implicitly.
-func (m *FS) Folder(name string, _ bool) (disk.FS, error) { return m.In(name), nil }
+// Subdirectory returns a directory in this one. Subdirectories exist implicitly.
+func (m *FS) Subdirectory(name string, _ bool) (disk.FS, error) { return m.In(name), nil }
 
 // In returns a subdirectory, whose files appear in m as "name/file".
 func (m *FS) In(name string) Folder { return Folder{m, name} }
@@ -160,8 +160,8 @@ type Folder struct {
 	name string
 }
 
-// Folder returns a subdirectory.
-func (f Folder) Folder(name string, _ bool) (disk.FS, error) {
+// Subdirectory returns a directory in this one.
+func (f Folder) Subdirectory(name string, _ bool) (disk.FS, error) {
 	return f.fs.In(path.Join(f.name, name)), nil
 }
 

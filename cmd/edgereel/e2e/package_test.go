@@ -24,7 +24,7 @@ import "github.com/edgereel/edgereel/internal/stamp"
 func main() { println(stamp.WithCommit(stamp.Release)) }
 `
 
-// packing is a repository with our deploy folder, our docs and programs that are built at once.
+// packing creates a repository with our deploy directory, our docs and programs that build quickly.
 func packing(t *testing.T) (dir string) {
 	t.Helper()
 	for _, name := range []string{"bash", "git", "tar", "diff", "dpkg-deb", "sha256sum"} {

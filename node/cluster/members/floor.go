@@ -45,7 +45,7 @@ func (f *Floor) Check() error {
 	return consensus.BelowFloor(older...)
 }
 
-func (f *Floor) reached() bool { return f.Registry().Rules() >= registry.MinRules }
+func (f *Floor) reached() bool { return !f.Registry().Replaying() }
 
 // Run asks the other voters for their ledger versions, until the registry has reached the floor.
 func (f *Floor) Run(ctx context.Context, voters func() []string, ask func(context.Context, string) (uint8, error)) {

@@ -96,7 +96,7 @@ type Key struct {
 	// certificate signed by the previous CA.
 	Public      []byte `json:"public,omitempty"`
 	CrossSigned []byte `json:"cross_signed,omitempty"`
-	// ReadmitsEdges is set on a CA that certifies the edges that missed the rotation to it.
+	// ReadmitsEdges means that this CA issues certificates to edges that were down when it was introduced.
 	ReadmitsEdges bool `json:"readmits_edges,omitempty"`
 }
 

@@ -87,8 +87,8 @@ func (f diskFile) Sync() error { return datasync(f.File) }
 // Truncate method like that of os.File.
 type Tree interface {
 	FS
-	// Folder returns a subdirectory. If create is set, a missing one is created
+	// Subdirectory returns a directory in this one. If create is set, a missing one is created
 	// durably. The parent's Open and Rename accept paths such as "subdir/file", and
 	// its Remove deletes an empty subdirectory.
-	Folder(name string, create bool) (FS, error)
+	Subdirectory(name string, create bool) (FS, error)
 }
