@@ -106,7 +106,10 @@ func export(ctx context.Context, cfg Config, want wallet.Ref, withProof bool) (*
 		}
 	}
 	// A node that was slow or failed may be the leader, so give the best follower time to catch up.
-	someFailed := slices.ContainsFunc(failures, func(err error) bool { return client.EffectOf(err) != client.NotApplied })
+	someFailed := slices.ContainsFunc(failures, func(err error) bool {
+		hasNoReplica := client.CodeOf(err) == "not_here"
+		return client.EffectOf(err) != client.NotApplied && !hasNoReplica
+	})
 	if mayLag := best != nil && !revealsSeed(best) && (someSilent || someFailed); mayLag {
 		wait.For(ctx, nodePatience-time.Since(began))
 		consider(exportAt(ctx, cfg, bestNode, want, withProof))

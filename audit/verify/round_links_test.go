@@ -3,7 +3,9 @@ package verify
 import (
 	"errors"
 	"fmt"
+	"io"
 	"math/rand/v2"
+	"net/http"
 	"slices"
 	"strings"
 	"testing"
@@ -381,12 +383,22 @@ func TestRound_PrefersTheMostAdvancedReplica(t *testing.T) {
 
 // A follower learns of a commit shortly after the client does, and a node's first signature
 // takes a second because it publishes its key.
-func TestProof_IsCurrentDespiteASlowLeader(t *testing.T) { expectCurrentProof(t, time.Minute) }
+func TestProof_IsCurrentDespiteASlowLeader(t *testing.T) { expectCurrentProof(t, false) }
 
-func TestProof_IsCurrentDespiteAFailingLeader(t *testing.T) { expectCurrentProof(t, nodePatience/10) }
+func TestProof_IsCurrentDespiteAFailingLeader(t *testing.T) { expectCurrentProof(t, true) }
 
-// expectCurrentProof lets both followers lag, while calls to the leader fail after the given time.
-func expectCurrentProof(t *testing.T, failsAfter time.Duration) {
+// failingLeader fails every call to the node ap at once.
+type failingLeader struct{ client.HTTP }
+
+func (f failingLeader) RoundTrip(request *http.Request) (*http.Response, error) {
+	if request.URL.Hostname() == "ap" {
+		return nil, io.ErrUnexpectedEOF
+	}
+	return f.HTTP.RoundTrip(request)
+}
+
+// expectCurrentProof lets both followers lag, while calls to the leader fail or get no response.
+func expectCurrentProof(t *testing.T, fails bool) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		c := newCasino(t, wallet.Version)
@@ -406,7 +418,10 @@ func expectCurrentProof(t *testing.T, failsAfter time.Duration) {
 			}
 		}
 		c.down["ap"] = true
-		cfg := client.Config{HTTP: c.world, Budget: failsAfter, AttemptTimeout: failsAfter}
+		cfg := client.Config{HTTP: c.world, Budget: time.Minute, AttemptTimeout: time.Minute}
+		if fails {
+			cfg.HTTP = failingLeader{c.world}
+		}
 		for _, name := range nodeNames {
 			cfg.Nodes = append(cfg.Nodes, client.Node{Name: name, Region: name, Address: name + ":1"})
 		}
