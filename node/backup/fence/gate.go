@@ -14,7 +14,8 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// This file decides which writes may pass, to the ledger and to the backup.
+// This file holds back writes, to the ledger and to the backup, while the cluster may be behind its
+// backup. [lineage.Tree.ReplacedBy] decides when a takeover stops it.
 
 const (
 	// awaitTimeout is how long one write waits for the verdicts before it is refused.
