@@ -2,8 +2,9 @@
 # the function run_step, and then calls main.
 
 # A missing tool fails a test instead of skipping it. With -trimpath, all clones share one
-# build cache. The linter runs the analyzers that "go test" would repeat.
-export CI=true EDGEREEL_TOOLCHAINS=required GOTOOLCHAIN=local GOFLAGS="${GOFLAGS:--buildvcs=false} -trimpath -vet=off"
+# build cache. The linter runs the analyzers that "go test" would repeat. Nothing here reads
+# debug information, which takes a fifth of the compiler's time.
+export CI=true EDGEREEL_TOOLCHAINS=required GOTOOLCHAIN=local GOFLAGS="${GOFLAGS:--buildvcs=false} -trimpath -vet=off -gcflags=all=-dwarf=false"
 # Releases are built without cgo. With it, most packages would be compiled a second time.
 export CGO_ENABLED=0
 

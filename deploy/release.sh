@@ -47,7 +47,7 @@ commands=(./cmd/edgereel ./cmd/edgereel-chaos)
 build() {
 	local stamp=github.com/edgereel/edgereel/internal/stamp
 	(cd "$work/source" && CGO_ENABLED=0 GOOS=linux GOARCH=$1 GOAMD64=v1 GOARM64=v8.0 GOEXPERIMENT='' GOFLAGS='' GOWORK=off \
-		go build -trimpath -buildvcs=false -ldflags "-s -w -X $stamp.Revision=${commit:0:12}" -o "$2/" "${commands[@]}")
+		go build -trimpath -buildvcs=false -gcflags=all=-dwarf=false -ldflags "-s -w -X $stamp.Revision=${commit:0:12}" -o "$2/" "${commands[@]}")
 }
 
 # notices prints the licences and notices that must accompany the binaries' dependencies.

@@ -23,11 +23,13 @@ import (
 	"github.com/edgereel/edgereel/transport/sockets"
 )
 
-// Version is the version of this source. A build with fault injection adds a suffix to it.
-const Version = stamp.Release + config.BuildMark
-
-// Build returns Version, which a node reports in logs, metrics and status.
-func Build() string { return Version }
+// Build returns the version that a node reports in logs, metrics and status.
+func Build() string {
+	if config.TakesFaults {
+		return stamp.Release + "+faults"
+	}
+	return stamp.Release
+}
 
 // Sockets holds the sockets that a node listens on. New takes ownership of them.
 type Sockets struct {

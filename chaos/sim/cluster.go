@@ -238,7 +238,7 @@ func (c *Cluster) start(ctx context.Context, m *Member, hasPublicPort bool) erro
 		return fmt.Errorf("start %s: already running", m.Name)
 	}
 	tel, err := telemetry.New(telemetry.Config{
-		Cluster: clusterName, Node: m.Name, Region: m.Region, Build: node.Version, LogLevel: c.cfg.LogLevel, LogOutput: c.cfg.LogOutput,
+		Cluster: clusterName, Node: m.Name, Region: m.Region, Build: node.Build(), LogLevel: c.cfg.LogLevel, LogOutput: c.cfg.LogOutput,
 	})
 	if err != nil {
 		return fmt.Errorf("start %s: %w", m.Name, err)

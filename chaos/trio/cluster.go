@@ -125,7 +125,7 @@ func (c *Cluster) start(ctx context.Context, i int, socket net.PacketConn) error
 		return errors.Join(err, socket.Close())
 	}
 	tel, err := telemetry.New(telemetry.Config{
-		Cluster: clusterName, Node: m.name, Region: m.region, Build: node.Version, LogLevel: "info", LogOutput: c.cfg.Log,
+		Cluster: clusterName, Node: m.name, Region: m.region, Build: node.Build(), LogLevel: "info", LogOutput: c.cfg.Log,
 	})
 	if err != nil {
 		return errors.Join(fmt.Errorf("start %s: %w", m.name, err), socket.Close())

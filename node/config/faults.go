@@ -1,5 +1,9 @@
 package config
 
+// TakesFaults is true if this build supports fault injection. The command sets it, because a
+// constant would make that build compile every package of the node again.
+var TakesFaults bool
+
 // Faults configures remote fault injection. It is available only in builds with the
 // `faults` tag; other builds refuse to start if it is enabled.
 type Faults struct {

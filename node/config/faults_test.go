@@ -7,8 +7,8 @@ func TestFaults_Validate(t *testing.T) {
 	for _, enabled := range []bool{false, true} {
 		v := &checks{}
 		Config{Faults: Faults{Enabled: enabled}}.validateFaults(v)
-		if refused := len(v.problems) > 0; refused != (enabled && !TakesFaults) {
-			t.Errorf("enabled %t in a build that takes faults %t: %v", enabled, TakesFaults, v.problems)
+		if refused := len(v.problems) > 0; refused != enabled {
+			t.Errorf("enabled %t: %v", enabled, v.problems)
 		}
 	}
 }

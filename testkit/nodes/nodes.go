@@ -82,7 +82,7 @@ func (l Launcher) Try(t *testing.T, cfg config.Config) (n *Node, err error) {
 			_, _ = io.WriteString(t.Output(), n.Log.String())
 		}
 	})
-	observing := telemetry.Config{Cluster: cfg.Cluster, Node: cfg.Node, Region: cfg.Region, Build: node.Version, LogOutput: n.Log}
+	observing := telemetry.Config{Cluster: cfg.Cluster, Node: cfg.Node, Region: cfg.Region, Build: node.Build(), LogOutput: n.Log}
 	if l.Telemetry != nil {
 		l.Telemetry(&observing)
 	}

@@ -12,6 +12,6 @@ type versionCommand struct{}
 
 // Run prints the version. A build with fault injection has the suffix "+faults".
 func (*versionCommand) Run(std *streams) error {
-	_, err := fmt.Fprintln(std.out, "edgereel "+stamp.WithCommit(node.Version))
+	_, err := fmt.Fprintln(std.out, "edgereel "+stamp.WithCommit(node.Build()))
 	return err
 }

@@ -14,6 +14,8 @@ import (
 	"github.com/edgereel/edgereel/node/telemetry"
 )
 
+func init() { config.TakesFaults = true }
+
 // withFaults adds the fault injection endpoints to the admin server if faults.enabled
 // is set.
 func withFaults(cfg config.Config, tel *telemetry.Telemetry, admin *http.ServeMux, open Open) (Open, error) {

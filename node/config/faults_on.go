@@ -1,9 +1,0 @@
-//go:build faults
-
-package config
-
-// TakesFaults is true if this build supports fault injection.
-const TakesFaults = true
-
-// BuildMark is the version suffix that marks a build with fault injection.
-const BuildMark = "+faults"
