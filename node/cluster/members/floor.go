@@ -47,6 +47,10 @@ func (f *Floor) Check() error {
 
 func (f *Floor) reached() bool { return !f.Registry().Replaying() }
 
+// provesOlderRules judges a voter's ledger version. Version 1 proves nothing, because a voter of
+// v0.8.0 also reports it while it holds an upgrade and has not loaded a shard.
+func provesOlderRules(version uint8) bool { return version > 1 && version < wallet.MinVersion }
+
 // Run asks the other voters for their ledger versions, until the registry has reached the floor.
 func (f *Floor) Run(ctx context.Context, voters func() []string, ask func(context.Context, string) (uint8, error)) {
 	for told := false; !f.reached(); {
@@ -54,7 +58,7 @@ func (f *Floor) Run(ctx context.Context, voters func() []string, ask func(contex
 		var calls sync.WaitGroup
 		for _, voter := range voters() {
 			calls.Go(func() {
-				if version, err := ask(limited, voter); err == nil && version < wallet.MinVersion {
+				if version, err := ask(limited, voter); err == nil && provesOlderRules(version) {
 					f.older.Store(voter, nil)
 				} else {
 					f.older.Delete(voter)
