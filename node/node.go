@@ -298,8 +298,7 @@ func (n *Node) Group(shard uint32) *consensus.Group {
 // the node allows. Like [Node.Group], it is meant for simulations.
 func (n *Node) RegistryActivated() bool { return n.registry.State().Rules() >= n.hold.MaxRules() }
 
-// AwaitsGames reports whether the registry of a new cluster has yet to record the built-in games.
-// It is meant for simulations too.
+// AwaitsGames reports whether this node's copy of the registry has yet to record the built-in games.
 func (n *Node) AwaitsGames() bool {
 	return len(n.opts.Games) > 0 && len(n.registry.State().Games()) == 0
 }

@@ -21,7 +21,7 @@ func (n *Node) startBrands() *brands.Store {
 		Cluster: n.cfg.Cluster, IsCopy: n.isCopy, AreaEpoch: n.fence.AreaEpoch, Node: n.cfg.Node, Registry: n.registry, InShards: n.profilesInShards, Configured: n.cfg.Operators, Now: n.clock.Now,
 		MaxStakeMinor: n.cfg.Limits.MaxStakeMinor, Stakes: catalog.StakeLimits(n.cfg.Limits), Returns: n.bestReturns(),
 		RecountPots: n.pots.Recount, InReplicas: n.profileInReplicas, Placement: n.newestPlacement, FrontEnds: &brands.FrontEnds{Open: n.blobs.Open},
-		AwaitPinned: n.distribution().AwaitPinned,
+		AwaitPinned: n.distribution().AwaitPinned, AwaitsGames: n.AwaitsGames,
 	}
 	if n.registryLog != nil {
 		n.runUntilClose("operators with areas", func(ctx context.Context) { store.CreateConfigured(ctx, n.registry.Leads, n.profileInAllShards, n.log) })

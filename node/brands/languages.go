@@ -56,8 +56,8 @@ func (s *Store) CommitLanguage(ctx context.Context, c Change) (*edgereelv1.SetBr
 		return nil, invalid(err)
 	}
 	all := s.List(ctx)
-	if s.Registry.State().Seq() == 0 {
-		return nil, api.Refuse("registry_unavailable", "this node has not read the registry yet")
+	if err := s.Registry.State().CheckRead(); err != nil {
+		return nil, err
 	}
 	i := slices.IndexFunc(all, func(o *wallet.Operator) bool { return o.Operator == c.Operator })
 	if i < 0 {

@@ -62,6 +62,9 @@ type Store struct {
 	RecountPots func(context.Context) error
 	// AwaitPinned returns once the voters can run retired releases. It may be nil.
 	AwaitPinned func(context.Context, []*registry.Release) error
+	// AwaitsGames reports whether this node's copy of the registry still lacks the built-in games.
+	// It may be nil.
+	AwaitsGames func() bool
 	// FrontEnds is needed only for warnings about Stake Engine games. It may be nil.
 	FrontEnds *FrontEnds
 
@@ -146,6 +149,10 @@ func (c Committed) EnforcedBy(held *wallet.Operator) bool {
 // changes nothing succeeds at any revision, so it is safe to retry.
 func (s *Store) Commit(ctx context.Context, c Change) (_ Committed, err error) {
 	s.Registry.CatchUp(ctx)
+	namesGames := c.Request.GetCatalogue() != nil || c.Request.GetJackpots() != nil
+	if namesGames && s.AwaitsGames != nil && s.AwaitsGames() {
+		return Committed{}, api.Refuse("registry_unavailable", "this node has not read the registry's games yet")
+	}
 	var inShards *wallet.Operator
 	if s.Registered(c.Operator) == nil {
 		if inShards, err = c.ReadShards(ctx); err != nil {

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/edgereel/edgereel/api"
 	"github.com/edgereel/edgereel/internal/person"
 )
 
@@ -70,6 +71,14 @@ func (s *State) Rules() uint32 { return uint32(s.rules) }
 // Replaying reports whether this is a copy that is empty, or has not reached the rules that every
 // serving registry follows. Nothing may be concluded from what it lacks.
 func (s *State) Replaying() bool { return s.rules < MinRules }
+
+// CheckRead returns a retryable refusal if the state is [State.Replaying].
+func (s *State) CheckRead() error {
+	if s.Replaying() {
+		return api.Refuse("registry_unavailable", "this node has not read the registry yet")
+	}
+	return nil
+}
 
 // Activated reports whether the state needs no newer rules from this build.
 func (s *State) Activated() bool { return s.rules >= newestRules }

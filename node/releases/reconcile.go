@@ -295,7 +295,8 @@ func (s *Service) found(ctx context.Context) {
 	defer tick.Stop()
 	for {
 		state, changed := s.cfg.Registry.Changed()
-		if s.cfg.Registry.Leads() {
+		// A new registry changes just before its leader is ready.
+		if leads, _ := s.cfg.Registry.AwaitLead(ctx); leads {
 			s.foundMissing(ctx, state)
 		}
 		select {

@@ -26,7 +26,7 @@ type Registry interface {
 	// Changed returns the current state and a channel that is closed when the state
 	// changes.
 	Changed() (*registry.State, <-chan struct{})
-	Leads() bool
+	AwaitLead(ctx context.Context) (leads bool, _ error)
 	Submit(ctx context.Context, op registry.Op) (registry.Result, error)
 }
 

@@ -46,7 +46,7 @@ type ledger struct {
 	n  int
 }
 
-func (l *ledger) Leads() bool { return true }
+func (l *ledger) AwaitLead(context.Context) (bool, error) { return true, nil }
 
 func (l *ledger) Submit(_ context.Context, op registry.Op) (registry.Result, error) {
 	l.mu.Lock()

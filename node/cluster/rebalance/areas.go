@@ -60,8 +60,8 @@ func (s *Service) areasOf(ctx context.Context, asked []*edgereelv1.Area) (placem
 	if len(asked) > 0 {
 		s.roster.Registry.CatchUp(ctx)
 		state := s.roster.Registry.State()
-		if state.Replaying() {
-			return nil, api.Refuse("registry_unavailable", "this node has not read the registry yet")
+		if err := state.CheckRead(); err != nil {
+			return nil, err
 		}
 		if err := state.CheckAreas(); err != nil {
 			return nil, api.Refuse("not_activated", "%s", err)

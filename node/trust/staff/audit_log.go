@@ -31,8 +31,8 @@ func (s *Service) ReadAuditLog(ctx context.Context, req *edgereelv1.ReadAuditLog
 	}
 	s.Registry.CatchUp(ctx)
 	state := s.Registry.State()
-	if state.Replaying() {
-		return nil, api.Refuse("registry_unavailable", "this node has not read the registry yet")
+	if err := state.CheckRead(); err != nil {
+		return nil, err
 	}
 	res, action := &edgereelv1.ReadAuditLogResponse{}, strings.ToLower(req.GetAction())
 	for e := range state.Events(req.GetAfterSeq()) {
