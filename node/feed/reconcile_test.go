@@ -1,12 +1,15 @@
 package feed
 
 import (
+	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/edgereel/edgereel/api"
+	"github.com/edgereel/edgereel/internal/textfile"
 	"github.com/edgereel/edgereel/node/seamless/reconcile"
 	"github.com/edgereel/edgereel/storage/journal"
 	"github.com/edgereel/edgereel/testkit/tier"
@@ -219,6 +222,23 @@ func TestReconcile_PassesRoundsAtMidnight(t *testing.T) {
 					}
 				}
 			}
+		}
+	}
+}
+
+func TestReconcile_RefusesAnUnreadablePlayerOnlyInAColumnOfPlayers(t *testing.T) {
+	c := newCasino(t, 3)
+	for _, namesPlayers := range []bool{false, true} {
+		text := "id;amount_minor;user_id\n"
+		for i, r := range c.books {
+			if !r.declined {
+				player := either(namesPlayers && i%2 == 0, strings.ReplaceAll(r.player, `"`, `""`), "J\xfcrgen")
+				text += fmt.Sprintf("%s;%d;\"%s\"\n", r.ItemID, r.amountMinor, player)
+			}
+		}
+		r, err := c.compare(text, reconcile.Format{})
+		if namesPlayers && !errors.Is(err, textfile.ErrNotUTF8) || !namesPlayers && (err != nil || !r.OK) {
+			t.Errorf("the column names players: %t; got %+v, %v", namesPlayers, r, err)
 		}
 	}
 }

@@ -49,6 +49,8 @@ type File struct {
 	named map[string]string
 	// unread explains the guessed columns that are ignored.
 	unread []string
+	// unreadablePlayer is the error if a guessed column turns out to hold the players' ids.
+	unreadablePlayer error
 	// betSide is the role of the column with the bets, if the file has debits and credits.
 	betSide string
 	// ownRounds is set only if foreign rows are skipped.
@@ -144,6 +146,9 @@ func ReadFile(in io.Reader, format Format) (*File, error) {
 			return nil, fmt.Errorf("line %d: %w", line, err)
 		}
 		if row != nil {
+			if err := header.checkText(cells, rolePlayer); err != nil && file.unreadablePlayer == nil {
+				file.unreadablePlayer = fmt.Errorf("line %d: %w", line, mayIgnore(err, rolePlayer))
+			}
 			row.Line = line
 			file.Rows, amounts, times = append(file.Rows, *row), append(amounts, strings.Clone(amount)), append(times, header.writtenTime(cells))
 		}
@@ -237,8 +242,9 @@ func (f *File) readRow(h *header, cells []string, format Format) (*Row, error) {
 				return nil, err
 			}
 			for _, role := range []string{rolePlayer, roleTime, roleDate} {
-				if err := h.checkText(cells, role); err != nil {
-					return nil, fmt.Errorf("%w, or pass --column %s= to ignore the column", err, role)
+				mayBeIgnored := role == rolePlayer && f.isGuessed(role)
+				if err := h.checkText(cells, role); err != nil && !mayBeIgnored {
+					return nil, mayIgnore(err, role)
 				}
 			}
 			currency := strings.Clone(strings.ToUpper(h.cell(cells, roleCurrency)))
@@ -247,6 +253,10 @@ func (f *File) readRow(h *header, cells []string, format Format) (*Row, error) {
 		f.Skipped.Declined++
 	}
 	return nil, nil
+}
+
+func mayIgnore(unreadable error, role string) error {
+	return fmt.Errorf("%w, or pass --column %s= to ignore the column", unreadable, role)
 }
 
 // checkType fails if a row's type contradicts its id, as in a rollback under the id of a win.
@@ -272,5 +282,5 @@ func (h *header) player(cells []string) string {
 	if quoted, isFormula := strings.CutPrefix(text, `="`); isFormula {
 		text = strings.TrimSuffix(quoted, `"`)
 	}
-	return fmt.Sprintf("%.64s", csvtext.Unescape(text))
+	return fmt.Sprintf("%.64s", strings.ToValidUTF8(csvtext.Unescape(text), "\uFFFD"))
 }

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -67,14 +66,20 @@ type Column struct {
 	Role    string `json:"role"` // as in --column; empty if the column was ignored
 }
 
-// normalize keeps only the letters and digits, in lower case.
+// windowsSigns are the euro sign, the no-break space and the pound sign as Excel on Windows saves them.
+const windowsSigns = "\x80\xa0\xa3"
+
+// normalize keeps only the letters and digits, in lower case. A byte that is not UTF-8 may be a
+// letter, so it stays, and the text then matches no known word.
 func normalize(text string) string {
-	return strings.Map(func(r rune) rune {
-		if unicode.IsLetter(r) || unicode.IsDigit(r) {
-			return unicode.ToLower(r)
+	var kept strings.Builder
+	for i, r := range text {
+		mayBeLetter := r == utf8.RuneError && strings.IndexByte(windowsSigns, text[i]) < 0
+		if unicode.IsLetter(r) || unicode.IsDigit(r) || mayBeLetter {
+			kept.WriteRune(unicode.ToLower(r))
 		}
-		return -1
-	}, text)
+	}
+	return kept.String()
 }
 
 // findHeader returns the first line that has the required columns, and a reader of the lines after it.
@@ -177,10 +182,7 @@ func (h *header) roleOf(column int) string {
 
 func (h *header) describe() (columns []Column) {
 	for i, title := range h.titles {
-		if !utf8.ValidString(title) {
-			title = strings.Trim(strconv.Quote(title), `"`) // shows the bytes, such as \xe4
-		}
-		columns = append(columns, Column{title, h.roleOf(i)})
+		columns = append(columns, Column{strings.ToValidUTF8(title, string(utf8.RuneError)), h.roleOf(i)})
 	}
 	return columns
 }

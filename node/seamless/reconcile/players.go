@@ -58,6 +58,7 @@ func (c *Comparison) checkPlayers(ctx context.Context, directory Directory) erro
 	if len(owners) > 0 && !anyMatches && c.file.isGuessed(rolePlayer) {
 		clear(c.wrongOwners)
 		c.file.ignoreRoles("it names no round's player. To compare the ids with which games are launched, pass --column player=HEADING", rolePlayer)
+		return nil
 	}
-	return nil
+	return c.file.unreadablePlayer
 }

@@ -33,6 +33,8 @@ func TestReadFile_AcceptsFilesAsPeopleSaveThem(t *testing.T) {
 		"plain":                  "transaction_id,amount\n@-bet,1234.50\n",
 		"UTF-16 with tabs":       utf16,
 		"Windows-1252":           "Ums\xe4tze\nSpieler;ID;Amount;Type;State;W\xe4hrung\nJ\xfcrgen;@-bet;-1.234,50;D\xe9bit;Th\xfcringen;\x80\nSumme \x80;;1\n",
+		"a letter after a word":  "id;ID \xe8\xe3\xf0\xee\xea\xe0;amount_minor;Amount \xd8\n@-bet;7;123450;0,75\n",
+		"a sign after a word":    "id;Amount\xa0(\x80)\n@-bet;1234,50\n",
 		"title, blanks and sums": "\ufeffsep=;\r\n\"Report; November\r\n;;\r\nTransaction ID;Amount;\r\n\r\n@-bet;1 234,5;\r\n;;\r\nTotal;1 234,5\r\n",
 		"carriage returns":       "id,amount\r@-bet,\"(1,234.50)\"\r",
 		"upper case":             "ID, AMOUNT\n" + strings.ToUpper(testRound) + "-BET, \"EUR 1,234.50\"",
@@ -78,7 +80,7 @@ func TestReadFile_RefusesUsedCellsThatAreNotUTF8(t *testing.T) {
 	for text, format := range map[string]Format{
 		"id;amount\n@-bet;1,50\xa0\x80\n":                      {},
 		"id;amount;currency\n@-bet;1;\x80\n":                   {},
-		"id;amount;player\n@-bet;1;J\xfcrgen\n":                {},
+		"id;amount;player\n@-bet;1;J\xfcrgen\n":                {Columns: map[string]string{"player": "player"}},
 		"id;amount;time\n@-bet;1;1. M\xe4rz 2026\n":            {},
 		"id;amount\n@-bet\xa0;1\n":                             {SkipForeign: true},
 		"round;type;amount\n@;D\xe9bit;1\n":                    {},
@@ -95,7 +97,7 @@ func TestReadFile_RefusesUsedCellsThatAreNotUTF8(t *testing.T) {
 func TestReadFile_SkipsUnusedCellsThatAreNotUTF8(t *testing.T) {
 	const text = "id;amount;status;player;R\xe9gion\n@-bet;1;ok;anna;\xcele\n@-win;1;failed;J\xfcrgen;\nd\xe9p\xf4t;1;ok;J\xfcrgen;\n"
 	file, err := ReadFile(strings.NewReader(withRound(text)), Format{SkipForeign: true})
-	if err != nil || len(file.Rows) != 1 || file.Skipped != (Skipped{Declined: 1, Foreign: 1}) || file.Columns[4].Heading != `R\xe9gion` {
+	if err != nil || len(file.Rows) != 1 || file.Skipped != (Skipped{Declined: 1, Foreign: 1}) || file.Columns[4].Heading != "R\uFFFDgion" {
 		t.Errorf("got %+v, %v", file, err)
 	}
 }
