@@ -15,6 +15,9 @@ import (
 // ErrUnknownKey means that none of the given keys has signed a checkpoint.
 var ErrUnknownKey = errors.New("none of the pinned keys has signed the checkpoint")
 
+// ErrRecoded means that the only character of a checkpoint that is not ASCII has changed.
+var ErrRecoded = errors.New("the dash (—) before the checkpoint's signature has changed, probably with the file's encoding; put it back")
+
 // Origin names a tree. A restore or a recovery changes Cluster and raises Epoch.
 type Origin struct {
 	Cluster      string
@@ -45,6 +48,9 @@ func (c Checkpoint) Sign(signer note.Signer) (string, error) {
 
 // Open verifies a signed note and parses it.
 func Open(signed string, keys Keys) (Checkpoint, error) {
+	if _, signatures, _ := strings.Cut(signed, "\n\n"); signatures != "" && !strings.HasPrefix(signatures, "— ") {
+		return Checkpoint{}, ErrRecoded
+	}
 	verifiers, err := keys.verifiers()
 	if err != nil {
 		return Checkpoint{}, err

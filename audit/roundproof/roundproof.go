@@ -9,7 +9,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"strings"
 
 	"golang.org/x/mod/sumdb/tlog"
 
@@ -69,7 +68,9 @@ func Open(text []byte, keys checkpoint.Keys) (*File, checkpoint.Checkpoint, erro
 		return nil, checkpoint.Checkpoint{}, err
 	}
 	c, err := checkpoint.Open(f.Checkpoint, keys)
-	if err == nil {
+	if errors.Is(err, checkpoint.ErrRecoded) {
+		err = fmt.Errorf("%w: %w, or export the proof again", ErrUnreadable, err)
+	} else if err == nil {
 		err = f.CheckPaths(c)
 	}
 	return f, c, err
@@ -89,11 +90,6 @@ func parse(text []byte) (*File, error) {
 	}
 	if f.Kind != Kind || f.Schema != Schema {
 		return nil, fmt.Errorf("%w: it is of kind %.40q and schema %d, but this binary reads %q of schema %d", ErrUnreadable, f.Kind, f.Schema, Kind, Schema)
-	}
-	// The dash before a signature is the only character of a proof that is not ASCII.
-	if _, signatures, _ := strings.Cut(f.Checkpoint, "\n\n"); signatures != "" && !strings.HasPrefix(signatures, "— ") {
-		return nil, fmt.Errorf("%w: the dash (—) before the checkpoint's signature has changed, probably with the file's encoding; "+
-			"put it back, or save the proof again as UTF-8", ErrUnreadable)
 	}
 	return f, nil
 }

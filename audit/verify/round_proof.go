@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"strings"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/audit/roundproof"
@@ -20,7 +21,8 @@ func Proof(ctx context.Context, cfg Config, ref string) ([]byte, error) {
 		return nil, err
 	}
 	res, err := export(ctx, cfg, want, true)
-	return []byte(res.GetProofJson()), err
+	// With the checkpoint's dash escaped, the file is ASCII, which survives a shell that recodes it.
+	return []byte(strings.ReplaceAll(res.GetProofJson(), "—", `\u2014`)), err
 }
 
 // Proved is a round whose records a voter has signed for.

@@ -112,6 +112,7 @@ func (c *cluster) checkProof(round, module string) {
 		code             int
 	}{
 		{proof.stdout, "keys", "as signed by", 0},
+		{strings.ReplaceAll(proof.stdout, "—", "?"), "keys", "as signed by", 0}, // saved as ASCII
 		{strings.Replace(proof.stdout, `"epoch":1`, `"epoch":2`, 1), "keys", "NOT valid", 10},
 		{proof.stdout, "none", "none of the pinned keys", 11},
 		{proof.stdout, "", "--keys", 2},
