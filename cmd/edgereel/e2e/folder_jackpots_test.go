@@ -108,6 +108,9 @@ func (h *hosts) expectSwitchIsShownFirst() {
 	if out := h.ok(h.run("cluster", "activate", "--approvals", "by-token", "--dry-run", "--json")); !strings.Contains(out, `"lowered_pools"`) {
 		h.t.Errorf("the dry run prints %s", out)
 	}
+	if r := h.run("cluster", "activate", "--dry-run"); !strings.Contains(r.stdout, notice) {
+		h.t.Errorf("without the choice of approvals, the dry run prints %s%s", r.stdout, r.stderr)
+	}
 	expectAdvice(true)
 	h.expectOutput(notice, "cluster", "activate", "--approvals", "by-token")
 	expectAdvice(false)

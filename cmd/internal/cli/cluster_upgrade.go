@@ -186,9 +186,6 @@ func (c *clusterActivate) Run(ctx context.Context, std *streams) error {
 		return err
 	}
 	defer cluster.Close()
-	if err := c.checkApprovals(ctx, std, cluster); err != nil {
-		return err
-	}
 	release, err := r.Release(ctx)
 	if err != nil {
 		return err
@@ -199,13 +196,17 @@ func (c *clusterActivate) Run(ctx context.Context, std *streams) error {
 			return err
 		}
 	}
-	// This comes first, because a run that is repeated after a timeout finds the pools switched.
+	// This comes first, so that it is seen before the choice of approvals, and because a run that is
+	// repeated after a timeout finds the pools switched.
 	notice := std.out
 	if c.JSON {
 		notice = std.err
 	}
 	for _, pool := range lowered {
 		fmt.Fprint(notice, pool.describe())
+	}
+	if err := c.checkApprovals(ctx, std, cluster); err != nil {
+		return err
 	}
 	if !c.DryRun {
 		release, err = r.Activate(ctx)
