@@ -43,10 +43,10 @@ git archive "$commit" | tar -x -C "$work/source"
 
 commands=(./cmd/edgereel ./cmd/edgereel-chaos)
 
-# build ARCHITECTURE DIR
+# build ARCHITECTURE DIR. GOFLAGS is not empty, because Go would then use what `go env -w` has saved.
 build() {
 	local stamp=github.com/edgereel/edgereel/internal/stamp
-	(cd "$work/source" && CGO_ENABLED=0 GOOS=linux GOARCH=$1 GOAMD64=v1 GOARM64=v8.0 GOEXPERIMENT='' GOFLAGS='' GOWORK=off \
+	(cd "$work/source" && CGO_ENABLED=0 GOOS=linux GOARCH=$1 GOAMD64=v1 GOARM64=v8.0 GOEXPERIMENT='' GOFLAGS=-mod=readonly GOWORK=off \
 		go build -trimpath -buildvcs=false -gcflags=all=-dwarf=false -ldflags "-s -w -X $stamp.Revision=${commit:0:12}" -o "$2/" "${commands[@]}")
 }
 
@@ -55,7 +55,7 @@ notices() {
 	local module folder file
 	{
 		echo "Go $(go env GOVERSION)	$(go env GOROOT)"
-		(cd "$work/source" && GOOS=linux GOARCH=amd64 CGO_ENABLED=0 GOFLAGS='' GOWORK=off go list -deps -f '{{with .Module}}{{if not .Main}}{{.Path}} {{.Version}}	{{.Dir}}{{end}}{{end}}' "${commands[@]}")
+		(cd "$work/source" && GOOS=linux GOARCH=amd64 CGO_ENABLED=0 GOFLAGS=-mod=readonly GOWORK=off go list -deps -f '{{with .Module}}{{if not .Main}}{{.Path}} {{.Version}}	{{.Dir}}{{end}}{{end}}' "${commands[@]}")
 	} | sort -u | while IFS=$'\t' read -r module folder; do
 		for file in "$folder"/*; do
 			case ${file##*/} in
@@ -72,7 +72,7 @@ install_docs() {
 	(
 		cd "$work/source"
 		linked=$(grep -rohP '\]\((\.\./){2,}\K[^)#]+' docs | sort -u)
-		for path in docs deploy/prometheus deploy/grafana deploy/helm/edgereel $linked; do
+		for path in docs CONTRIBUTING.md SECURITY.md storage/FORMAT.md deploy/prometheus deploy/grafana deploy/helm/edgereel $linked; do
 			[ ! -e "$path" ] || find "$path" -type f -exec install -D -m 644 {} "$1/{}" \;
 		done
 	)
