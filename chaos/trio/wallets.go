@@ -127,8 +127,9 @@ func collectedHeap() uint64 {
 
 // fill opens the wallets numbered in [from, to) and returns the rate per second.
 func (c *Cluster) fill(ctx context.Context, cfg *WalletsConfig, from, to int, open func(*benchClient, context.Context) error) (perS float64, err error) {
-	var next atomic.Int64
+	var next, opened atomic.Int64
 	next.Store(int64(from))
+	opened.Store(int64(from))
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	began := cfg.Now()
@@ -144,8 +145,8 @@ func (c *Cluster) fill(ctx context.Context, cfg *WalletsConfig, from, to int, op
 				if err := open(s, ctx); err != nil {
 					cancel(err)
 				}
-				if step := int64(max(to/20, 1)); (n+1)%step == 0 {
-					cfg.Progress(fmt.Sprintf("opened %d of %d wallets", n+1, to))
+				if done := opened.Add(1); done%int64(max(to/20, 1)) == 0 {
+					cfg.Progress(fmt.Sprintf("opened %d of %d wallets", done, to))
 				}
 			}
 		})

@@ -16,7 +16,7 @@ const (
 
 type benchWallets struct {
 	benchFlags
-	Wallets int     `help:"Number of wallets to open (default ${default})." default:"1000000" placeholder:"N"`
+	Wallets int     `help:"Number of wallets to open, at least 20,000 (default ${default})." default:"1000000" placeholder:"N"`
 	Clients int     `help:"Concurrent clients (default ${default})." default:"1024" placeholder:"N"`
 	Store   string  `help:"Raft log store: bolt or segments (default: the same as for a new node)." placeholder:"STORE" enum:",bolt,segments" default:""`
 	Seconds float64 `help:"How long each of the two loads is measured (default ${default})." default:"5" placeholder:"N"`
