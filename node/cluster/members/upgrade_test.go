@@ -92,7 +92,8 @@ func TestFloor_RefusesOnlyWhileAnOlderVoterResponds(t *testing.T) {
 			}
 			return uint8(version.Load()), nil
 		})
-		for _, reported := range []uint32{0, 10, 0, 11, 10} {
+		const heldWithoutShards = 1
+		for _, reported := range []uint32{0, 10, 0, 11, heldWithoutShards, 10} {
 			version.Store(reported)
 			<-time.After(2 * floorEvery)
 			if err := f.Check(); strings.Contains(fmt.Sprint(err), "beside old") != (reported == 10) {
