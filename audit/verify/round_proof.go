@@ -5,7 +5,6 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"strings"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/audit/roundproof"
@@ -21,8 +20,7 @@ func Proof(ctx context.Context, cfg Config, ref string) ([]byte, error) {
 		return nil, err
 	}
 	res, err := export(ctx, cfg, want, true)
-	// With the checkpoint's dash escaped, the file is ASCII, which survives a shell that recodes it.
-	return []byte(strings.ReplaceAll(res.GetProofJson(), "—", `\u2014`)), err
+	return []byte(res.GetProofJson()), err
 }
 
 // Proved is a round whose records a voter has signed for.

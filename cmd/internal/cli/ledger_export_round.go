@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"crypto/rand"
@@ -56,7 +57,8 @@ func (l *ledgerRound) print(ctx context.Context, out io.Writer) error {
 	if l.Proof {
 		text, err := fetchRound(ctx, l.reachFlags, l.Round, verify.Proof)
 		if err == nil {
-			_, err = out.Write(text)
+			// With the checkpoint's dash escaped, the file is ASCII, which survives a shell that recodes it.
+			_, err = out.Write(bytes.ReplaceAll(text, []byte("—"), []byte(`\u2014`)))
 		}
 		return err
 	}
