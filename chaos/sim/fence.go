@@ -1,6 +1,11 @@
 package sim
 
-import "github.com/edgereel/edgereel/storage"
+import (
+	"github.com/hashicorp/raft"
+
+	"github.com/edgereel/edgereel/chaos/internal/killedlog"
+	"github.com/edgereel/edgereel/storage"
+)
 
 // fence wraps a node's Raft log. The Raft library panics if it cannot store a term or
 // vote, which would crash the whole simulation. When such a write fails, fence
@@ -9,6 +14,10 @@ import "github.com/edgereel/edgereel/storage"
 type fence struct {
 	storage.GroupLog
 	dead <-chan struct{}
+}
+
+func (f fence) GetLog(index uint64, entry *raft.Log) error {
+	return killedlog.GetLog(f.GroupLog, f.dead, index, entry)
 }
 
 func (f fence) Set(key, val []byte) error { return f.bear(f.GroupLog.Set(key, val)) }

@@ -8,6 +8,9 @@ import (
 	"sync"
 	"time"
 
+	"github.com/hashicorp/raft"
+
+	"github.com/edgereel/edgereel/chaos/internal/killedlog"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/storage/memfs"
 )
@@ -111,6 +114,10 @@ func (f *fence) isDead() bool {
 	default:
 		return false
 	}
+}
+
+func (f *fence) GetLog(index uint64, entry *raft.Log) error {
+	return killedlog.GetLog(f.GroupLog, f.dead, index, entry)
 }
 
 func (f *fence) Set(key, val []byte) error {
