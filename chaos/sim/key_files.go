@@ -2,9 +2,12 @@ package sim
 
 import (
 	"context"
-	"fmt"
+	"maps"
+	"slices"
+	"strings"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/audit/history"
 )
 
 const (
@@ -24,29 +27,42 @@ func (cfg *ClusterConfig) keyFileKeys() uint32 {
 	return 0
 }
 
+// The suffixes of the keys of a deposit's two reversals.
+const (
+	firstReversal  = "-back"
+	secondReversal = "-again"
+)
+
 // reverseOldest reverses the cashier's oldest deposit twice. The ledger alone cannot show a second
 // reversal as wrong, because its amounts add up.
 func (k *cashier) reverseOldest(ctx context.Context) {
 	if len(k.paid) == 0 {
 		return
 	}
-	oldest, applied := k.paid[0], 0
+	oldest := k.paid[0]
 	k.paid = k.paid[1:]
-	for _, suffix := range []string{"-back", "-again"} {
-		var err error
+	for _, suffix := range []string{firstReversal, secondReversal} {
 		k.settle(ctx, func(ctx context.Context) error {
-			_, err = k.operator.Reverse(ctx, &edgereelv1.ReverseRequest{
+			_, err := k.operator.Reverse(ctx, &edgereelv1.ReverseRequest{
 				Wallet: oldest.wallet, TransactionId: oldest.key + suffix, OriginalTransactionId: oldest.key, Reason: "simulation",
 			})
 			return err
 		})
-		if err == nil {
-			applied++
+	}
+}
+
+// checkReversals finds the deposits that were reversed twice. The records must not include what a
+// restore has undone, because the second reversal then rightly succeeds.
+func (r *Result) checkReversals(records []history.Record) {
+	applied := map[string]bool{}
+	for _, record := range records {
+		if record.Kind == history.KindReverse && record.Effect == history.Applied {
+			applied[record.Key] = true
 		}
 	}
-	if applied > 1 {
-		k.w.mu.Lock()
-		defer k.w.mu.Unlock()
-		k.w.violations = append(k.w.violations, fmt.Sprintf("duplicated reversal of deposit %s in wallet %s", oldest.key, oldest.wallet))
+	for _, key := range slices.Sorted(maps.Keys(applied)) {
+		if deposit, isSecond := strings.CutSuffix(key, secondReversal); isSecond && applied[deposit+firstReversal] {
+			r.violation("duplicated reversal of deposit %s", deposit)
+		}
 	}
 }

@@ -158,7 +158,6 @@ func run(ctx context.Context, cfg Config) (result Result, err error) {
 		result.violation("%v", err)
 	}
 	result.Stopped, result.CasinoKills, result.cuts = c.stopped, c.casinoKills, c.cuts
-	result.Violations = append(result.Violations, people.violations...)
 	records := people.history()
 	if cfg.History != nil {
 		cfg.History(records)
@@ -166,7 +165,9 @@ func run(ctx context.Context, cfg Config) (result Result, err error) {
 	result.count(records)
 	result.waits(records)
 	result.checkPlayContinued(records)
-	result.judge(ctx, c, people, result.judgeLosses(people, records))
+	records = result.judgeLosses(people, records)
+	result.checkReversals(records)
+	result.judge(ctx, c, people, records)
 	return result, nil
 }
 

@@ -54,10 +54,9 @@ type workload struct {
 	jackpots bool
 	displays [2][]prizes.Display
 
-	mu         sync.Mutex
-	records    []history.Record
-	calls      []history.Record // only if areas are lost
-	violations []string
+	mu      sync.Mutex
+	records []history.Record
+	calls   []history.Record // only if areas are lost
 }
 
 // newWorkload opens a client in every region and funds one wallet per player.
