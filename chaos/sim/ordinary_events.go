@@ -54,7 +54,11 @@ func (c *Cluster) ordinaryEvents(ctx context.Context, f Fault, target int) error
 		defer c.both(c.members[target].Name, c.members[peer].Name, c.network.Heal)
 	}
 	if slices.Contains(kinds, RouteChange) {
-		defer c.degrade(func(p *simnet.Path) { p.Delay, p.Jitter = longRoute/2, continents.Jitter }, target)()
+		route := longRoute
+		if c.cfg.Heartbeat > 0 { // configured timeouts do not follow a route, so it must fit their lease
+			route = min(route, c.cfg.Heartbeat*3/5)
+		}
+		defer c.degrade(func(p *simnet.Path) { p.Delay, p.Jitter = route/2, continents.Jitter }, target)()
 	}
 	if slices.Contains(kinds, ClocksBack) {
 		for _, m := range c.members {
