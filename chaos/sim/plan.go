@@ -119,8 +119,8 @@ const (
 	NewAddress Kind = "new_address"
 	// DeadLink cuts the link between the node and one of its peers.
 	DeadLink Kind = "dead_link"
-	// RouteChange raises the round trip between the node and its peers to 600 ms, or to the
-	// most that a configured heartbeat timeout allows.
+	// RouteChange raises the round trip between the node and its peers to 600 ms, or to
+	// three fifths of a configured heartbeat timeout if that is less.
 	RouteChange Kind = "route_change"
 	// ClocksBack sets all clocks back by five minutes.
 	ClocksBack Kind = "clocks_back"
