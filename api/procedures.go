@@ -155,7 +155,7 @@ var procedures = []Procedure{
 	{edgereelv1connect.LaunchServiceRedeemProcedure, launching, Keyed, 0, 0},
 	{edgereelv1connect.LaunchServiceRenewProcedure, players, Reads, 0, 0},
 	{edgereelv1connect.RoundLinkServiceLinkRoundProcedure, readPlayers, Reads, 0, NeedsReplica | Costly},
-	{edgereelv1connect.RoundLinkServiceGetLinkedRoundProcedure, linked, Reads, 0, NeedsReplica | Costly},
+	{edgereelv1connect.RoundLinkServiceGetLinkedRoundProcedure, or(linked, players, readPlayers, reports, auditors), Reads, 0, NeedsReplica | Costly | PerOperator},
 
 	{edgereelv1connect.OperatorServiceOpenWalletProcedure, or(payments, launches), Changes, 0, NotLogged},
 	{edgereelv1connect.OperatorServiceGetWalletProcedure, readPlayers, Reads, 16, Forwarded},

@@ -28,7 +28,7 @@ var permissions = map[string]struct{ allowed, request string }{
 	"LaunchService/Renew":  {"player other-player", ``},
 
 	"RoundLinkService/LinkRound":      {owningOperator, `"round":"$wallet-9"`},
-	"RoundLinkService/GetLinkedRound": {"round-link", ``},
+	"RoundLinkService/GetLinkedRound": {"round-link player auditor limited-auditor " + owningOperator, `"round":"$wallet-9"`},
 
 	"OperatorService/OpenWallet":        {anyOperator, `"player":"new","currency":"EUR","home_region":"eu-west"`},
 	"OperatorService/GetWallet":         {owningOperator, `"wallet":"$wallet"`},
@@ -162,7 +162,7 @@ var narrowRoles = map[string]string{
 	"payments":      "OpenWallet Deposit Withdraw Reverse Chargeback Correct ResolveRound ApprovePayment ListOutbox SettleOutboxItem ErasePlayer",
 	"promotions":    "GrantFreeRounds ListFreeRounds CancelFreeRounds",
 	"player-tokens": "OpenWallet Launch IssuePlayerToken",
-	"reports":       "GetRevenue GetReturns GetLiability ListLargeWins GetReconciliation GetJackpotReport ListTransactions ListRounds GetRound Follow DescribeFeed ListOutbox ListWebhooks ListWebhookDeliveries",
+	"reports":       "GetRevenue GetReturns GetLiability ListLargeWins GetReconciliation GetJackpotReport ListTransactions ListRounds GetRound GetLinkedRound Follow DescribeFeed ListOutbox ListWebhooks ListWebhookDeliveries",
 	"settings":      "SetBrand ListWebhooks ReplayWebhook ResolveDeadLetters ResumeWebhook",
 	"access-policy": "GetAccess UpdateAccess",
 	"staff-tokens":  "IssuePersonalToken ListTokens Revoke",
@@ -170,7 +170,7 @@ var narrowRoles = map[string]string{
 
 const (
 	anyNarrowRole     = "Login ListGames GetBrand ListBrands ListJackpots"
-	readingPlayers    = "OperatorService/GetWallet LookUpTransaction GetStatement ListOpenRounds ListFreeRounds ListBlocks ListTransactions ListRounds GetRound ListOutbox CheckPlayers LinkRound"
+	readingPlayers    = "OperatorService/GetWallet LookUpTransaction GetStatement ListOpenRounds ListFreeRounds ListBlocks ListTransactions ListRounds GetRound ListOutbox CheckPlayers LinkRound GetLinkedRound"
 	protectingPlayers = "BlockPlayer UnblockPlayer FreezeRound SetLimits SignOut MatchPlayers"
 )
 

@@ -59,6 +59,15 @@ func (c launchCluster) testRoundLinks(t *testing.T) {
 			expectSteps(t, other, disputed)
 		}
 	}
+	named := returns(t, "", c.roundLinks(0, bearer).GetLinkedRound, &edgereelv1.GetLinkedRoundRequest{Round: played[0].GetRound()})
+	expectSteps(t, named, disputed) // a link cannot name another round
+	blocks := edgereelv1connect.NewProtectionServiceClient(c.client(launchEdge, desk)).ListBlocks
+	if owner := retried(t, blocks, &edgereelv1.ListBlocksRequest{Wallet: p.wallet}); owner.GetPlayer() != p.name || len(owner.GetBlocks()) != 1 {
+		t.Errorf("the wallet leads to {%v}", owner)
+	}
+	rival, err := c.issuer(t, cluster1, 0).Operator("rival", []string{token.RoleOperator}, time.Hour)
+	must(t, err)
+	returns(t, "unknown_player", edgereelv1connect.NewProtectionServiceClient(c.client(0, rival)).ListBlocks, &edgereelv1.ListBlocksRequest{Wallet: p.wallet})
 	read := &edgereelv1.GetLinkedRoundRequest{}
 	returns(t, "invalid", c.roundLinks(0, bearer).GetLinkedRound, &edgereelv1.GetLinkedRoundRequest{Cursor: "first"})
 	for id, code := range map[string]string{p.wallet + "-99": "unknown_round", p.wallet: "invalid", strings.Repeat("5f", 16) + "-win": "invalid", "": "invalid"} {
@@ -92,6 +101,12 @@ func (c launchCluster) testLinkedSteps(t *testing.T) {
 	if expectSteps(t, round, played...); round.GetEnding() != nil {
 		t.Errorf("an open round ends with {%v}", round.GetEnding())
 	}
+	launched := c.enter(t, c.operator, realLaunch(p.name, "comet-spins"))
+	own := retried(t, c.roundLinks(launchEdge, launched.token).GetLinkedRound, &edgereelv1.GetLinkedRoundRequest{Round: played[0].GetRound(), Language: "id"})
+	if expectSteps(t, own, played...); own.GetGameName() != "Comet Spins" || len(own.GetActions()) == 0 || !strings.Contains(own.GetRulesJson(), "Cara menang") {
+		t.Errorf("the player gets {%v}", own)
+	}
+	returns(t, "wrong_game", c.roundLinks(0, launched.token).GetLinkedRound, &edgereelv1.GetLinkedRoundRequest{Round: p.wallet + "-2"})
 	last := played[0]
 	for last.GetRoundOpen() {
 		action := uint32(bits.TrailingZeros32(last.GetNextActions()))

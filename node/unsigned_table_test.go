@@ -24,7 +24,7 @@ var moneyCalls = map[string]string{
 var harmlessCalls = map[string]string{
 	"it only reads": `ListGames GetWallet LookUpTransaction GetStatement ListOpenRounds GetBrand ListBrands GetAccess ListFreeRounds
 		ListBlocks MatchPlayers ListOutbox Follow DescribeFeed GetRevenue GetReturns GetLiability ListLargeWins GetReconciliation GetJackpotReport ListJackpots
-		ListTransactions ListRounds GetRound ListWebhooks ListWebhookDeliveries Login ListTokens CheckPlayers LinkRound`,
+		ListTransactions ListRounds GetRound ListWebhooks ListWebhookDeliveries Login ListTokens CheckPlayers LinkRound GetLinkedRound`,
 	"it only stops something":                     "BlockPlayer CancelFreeRounds FreezeRound SignOut Revoke",
 	"it sets the terms of the players' own bets":  "SetLimits SetBrand",
 	"it delivers events that are already booked":  "ReplayWebhook ResolveDeadLetters ResumeWebhook",

@@ -29,16 +29,6 @@ const (
 	CodeUnknownItem Code = "unknown_item"
 )
 
-// BetID names a bet, its round, and its win or cancellation to the casino. The leader draws it
-// at random, because retries and restores reuse step and round numbers.
-type BetID [16]byte
-
-// String returns 32 hexadecimal digits.
-func (b BetID) String() string { return hex.EncodeToString(b[:]) }
-
-// IsZero reports whether b names no bet.
-func (b BetID) IsZero() bool { return b == BetID{} }
-
 // ItemKind is the type of a transaction in an outbox. The values are stored in the log.
 type ItemKind uint8
 
@@ -134,6 +124,8 @@ type outbox struct {
 	balanceMinor int64
 	// tokens is sorted from the oldest to the newest.
 	tokens []storedToken
+	// settled has the newest items that staff have ended, oldest first.
+	settled []SettledItem
 }
 
 type roundBet struct {
@@ -213,6 +205,10 @@ func (o *outbox) pack() []byte {
 			o.items[i].Jackpot.encode(w)
 		}
 	}
+	if len(o.settled) > 0 {
+		w.byte(tagSettled)
+		encodeEach(w, o.settled, func(w *writer, s SettledItem) { s.encode(w); w.uint(s.FirstSeq); w.uint(s.SecondSeq) })
+	}
 	return w.b
 }
 
@@ -231,6 +227,10 @@ func unpackOutbox(packed []byte) (o outbox, err error) {
 			o.items[i].Jackpot.decode(r)
 		}
 		r.set(o.hasPrize())
+	}
+	if r.tagged(tagSettled) {
+		o.settled = decodeEach(r, func(r *reader) (s SettledItem) { s.decode(r); s.FirstSeq, s.SecondSeq = r.uint(), r.uint(); return s })
+		r.set(len(o.settled) > 0)
 	}
 	return o, r.done()
 }

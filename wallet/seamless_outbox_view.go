@@ -23,12 +23,23 @@ const (
 	ItemHeld ItemStatus = "held"
 )
 
+// Statuses of items that have left their outbox.
+const (
+	// ItemAcknowledged has reached the casino, or cancels a bet that the casino does not have.
+	ItemAcknowledged ItemStatus = "acknowledged"
+	// ItemSettled was ended by staff.
+	ItemSettled ItemStatus = "settled"
+	// ItemEnded was acknowledged or settled. The wallet does not remember which.
+	ItemEnded ItemStatus = "ended"
+)
+
 // Outbox is a copy of a seamless wallet's outbox.
 type Outbox struct {
 	Wallet   ID
 	Operator string
 	Currency Currency
 	Items    []OutboxItem
+	Settled  []SettledItem
 	// Held is true if this cluster must not call the casino.
 	Held bool
 	// TimeMS is shard time.
@@ -39,6 +50,7 @@ type Outbox struct {
 	HasPlayed    bool
 
 	epoch      uint32
+	shardSeq   uint64
 	byTokenSeq uint64
 	tokens     []storedToken
 	walletSeq  uint64
@@ -56,7 +68,7 @@ func (s *Shard) Outbox(id ID) (Outbox, bool) {
 	return Outbox{
 		Wallet: id, Operator: a.operator, Currency: a.currency, Items: box.items, Held: s.HoldsOutbox(a.operator), TimeMS: s.nowMS,
 		BalanceMinor: box.balanceMinor, HasPlayed: a.lastRound != 0, epoch: s.epoch, byTokenSeq: s.byTokenSeq, tokens: box.tokens,
-		walletSeq: a.seq, followsBalance: len(box.open) != 0 && s.version >= versionCasinoBalance,
+		Settled: box.settled, shardSeq: s.seq, walletSeq: a.seq, followsBalance: len(box.open) != 0 && s.version >= versionCasinoBalance,
 	}, true
 }
 
@@ -75,14 +87,41 @@ func (o *Outbox) Status(item *OutboxItem) ItemStatus {
 	return ItemPending
 }
 
+// Find returns an item that is waiting, or nil.
+func (o *Outbox) Find(id ItemID) *OutboxItem { return (&outbox{items: o.Items}).find(id) }
+
+// Delivery returns what has become of a win or a cancellation that the ledger has made.
+func (o *Outbox) Delivery(id ItemID) ItemStatus {
+	traced := id.Bet.Slot() == o.Wallet.Slot() && id.Bet.AfterSeq() < o.shardSeq
+	switch item := o.Find(id); {
+	case item != nil:
+		return o.Status(item)
+	case slices.ContainsFunc(o.Settled, func(s SettledItem) bool { return s.ItemID == id }):
+		return ItemSettled
+	case traced && (len(o.Settled) < maxSettledItems || id.Bet.AfterSeq() >= o.Settled[0].SecondSeq):
+		return ItemAcknowledged
+	}
+	return ItemEnded
+}
+
+// DeliveryAfter is like Delivery, for the item that one of the wallet's operations has made by
+// ending a round. It returns "" for any other operation.
+func (o *Outbox) DeliveryAfter(r *Result) ItemStatus {
+	switch {
+	case r.Casino.Bet.IsZero() || r.RoundOpen:
+		return ""
+	case r.Kind == KindIncident: // the game failed in the first step
+		return o.Delivery(ItemID{r.Casino.Bet, ItemCancel})
+	}
+	return o.Delivery(ItemID{r.Casino.Bet, ItemWin})
+}
+
 // FirstApprover returns the approver whose approval counts towards settling an item, or "". One
 // from before [RequireTokens] does not count. It still keeps the item from being sent, because the
 // casino may have paid by hand since.
 func (o *Outbox) FirstApprover(id ItemID) string {
-	for i := range o.Items {
-		if item := &o.Items[i]; item.ItemID == id && item.approvalSeq >= o.byTokenSeq {
-			return item.Approver
-		}
+	if item := o.Find(id); item != nil && item.approvalSeq >= o.byTokenSeq {
+		return item.Approver
 	}
 	return ""
 }

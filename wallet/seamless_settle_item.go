@@ -14,6 +14,15 @@ const (
 // overdueItemMS is how long an item must have been pending before staff may settle it.
 const overdueItemMS = 60 * 60 * 1000
 
+// maxSettledItems is how many settlements a wallet remembers.
+const maxSettledItems = 256
+
+// SettledItem is an item that staff have ended, with the journal sequences of their two approvals.
+type SettledItem struct {
+	ItemID
+	FirstSeq, SecondSeq uint64
+}
+
 // SettleItem records one approval to end an item that cannot be delivered. It takes effect when
 // a second approver approves the same settlement. It is not part of the wallet's statement, and
 // requires version 7.
@@ -49,6 +58,7 @@ func (o *SettleItem) apply(s *Shard) (*Result, error) {
 		return nil, err
 	}
 	first := item.Approver == "" || item.Approver == o.Approver || item.approvalSeq < s.byTokenSeq
+	settled := SettledItem{o.Item, item.approvalSeq, s.seq + 1}
 	switch restored := item.Epoch != s.epoch; {
 	case !validName(o.Approver) || o.Reason == "":
 		return nil, refuse(CodeInvalid, "a settlement needs an approver and a reason")
@@ -66,6 +76,9 @@ func (o *SettleItem) apply(s *Shard) (*Result, error) {
 		s.cancel(item)
 	default:
 		box.remove(o.Item)
+	}
+	if !first && s.version >= versionTracedBets {
+		box.settled = append(box.settled[max(len(box.settled)+1-maxSettledItems, 0):], settled)
 	}
 	a.packedOutbox = box.pack()
 	res := s.walletResult(a)

@@ -142,6 +142,9 @@ func TestSeamless_TwoApproversSettleAnItem(t *testing.T) {
 	if !w.one(settleItem(id, win, "ann", wallet.SettleRemove)).Resolved {
 		t.Error("the second approval does not settle the item")
 	}
+	if box, _ := w.s.Outbox(id); box.Delivery(win) != wallet.ItemSettled || box.Settled[0].SecondSeq != w.s.Head().Seq {
+		t.Errorf("the wallet remembers %+v", box.Settled)
+	}
 	w.wantOutbox(id)
 }
 

@@ -21,6 +21,7 @@ const (
 	tagCapped         = 0x5f
 	tagReading        = 0x61
 	tagLaterCapRule   = 0x63
+	tagSettled        = 0x65
 )
 
 // Since version 7, the head of a snapshot ends with tagged fields too.

@@ -105,6 +105,7 @@ func (s *Service) ListRounds(ctx context.Context, req *edgereelv1.ListRoundsRequ
 	}
 	q := query{limit: cmp.Or(req.GetLimit(), defaultPage)}
 	return serve(ctx, s, req, q, func(v *sqlstore.View, f sqlstore.Filter) (*edgereelv1.ListRoundsResponse, error) {
+		f.Game, f.OpenedFromMS, f.OpenedToMS = req.GetGame(), req.GetFromMs(), req.GetToMs()
 		return v.Rounds(ctx, f, id.String(), req.GetPageToken(), int(q.limit))
 	})
 }

@@ -1,6 +1,7 @@
 package sqlstore
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -58,7 +59,9 @@ func (v *View) Rounds(ctx context.Context, f Filter, wallet, pageToken string, l
 	if err != nil {
 		return nil, err
 	}
-	rounds, err := v.newestRounds(ctx, f.conditions().and("wallet = ? AND round_number < ?", wallet, before), limit+1)
+	f.Game = storable(f.Game)
+	where := f.conditions().and("wallet = ? AND round_number < ?", wallet, before)
+	rounds, err := v.newestRounds(ctx, where.and("opened_ms >= ? AND opened_ms < ?", f.OpenedFromMS, cmp.Or(f.OpenedToMS, math.MaxInt64)), limit+1)
 	res := &edgereelv1.ListRoundsResponse{Coverage: deletedCoverage(v.detailsFromDay)}
 	if len(rounds) > limit {
 		rounds, res.NextPageToken = rounds[:limit], strconv.FormatInt(rounds[limit-1].number, 10)

@@ -176,6 +176,11 @@ func (h *history) checkRounds(t *testing.T, v *View) {
 		got, token = append(got, page.GetRounds()...), page.GetNextPageToken()
 	}
 	equal(t, "round history", got, want)
+	middle := want[len(want)/2]
+	narrow := Filter{Game: middle.GetGame(), OpenedFromMS: want[len(want)-1].GetOpenedAtMs() + 1, OpenedToMS: middle.GetOpenedAtMs() + 1}
+	equal(t, "filtered rounds", must(v.Rounds(t.Context(), narrow, "s1w0", "", 1000)).GetRounds(), slices.DeleteFunc(want, func(r *edgereelv1.ReportedRound) bool {
+		return r.GetGame() != narrow.Game || r.GetOpenedAtMs() < narrow.OpenedFromMS || r.GetOpenedAtMs() >= narrow.OpenedToMS
+	}))
 }
 
 // Months and days give the same figures before and after their players were counted, and after a

@@ -24,6 +24,8 @@ type Filter struct {
 	Games      []string
 	// OnlyPayments means that the report does not count rounds.
 	OnlyPayments bool
+	// OpenedFromMS and OpenedToMS apply to a wallet's rounds. The second is exclusive, and 0 for no bound.
+	OpenedFromMS, OpenedToMS int64
 	// Page applies to revenue, returns and the reconciliation.
 	Page Page
 }

@@ -21,7 +21,7 @@ func (l *lobby) ListPlayerRounds(ctx context.Context, req *edgereelv1.ListPlayer
 	case admitted(ctx).demo:
 		return &edgereelv1.ListPlayerRoundsResponse{}, nil
 	}
-	ask := &edgereelv1.GetStatementRequest{Wallet: req.GetWallet(), Limit: historyLines, Cursor: req.GetCursor(), NewestFirst: true}
+	ask := &edgereelv1.GetStatementRequest{Wallet: req.GetWallet(), Limit: historyLines, Cursor: req.GetCursor(), NewestFirst: true, SkipToGame: req.GetGame()}
 	page := &edgereelv1.GetStatementResponse{}
 	if err := l.route(ctx, ask, page); err != nil {
 		return nil, err
@@ -41,7 +41,7 @@ func playerRounds(page *edgereelv1.GetStatementResponse, game string) *edgereelv
 			continue
 		}
 		if line.GetRound() != round.GetRound() {
-			round, latestSeq, staked = &edgereelv1.PlayerRound{Round: line.GetRound(), TimeMs: line.GetTimeMs()}, line.GetWalletSeq(), false
+			round, latestSeq, staked = &edgereelv1.PlayerRound{Round: line.GetRound(), TimeMs: line.GetTimeMs(), Delivery: line.GetDelivery()}, line.GetWalletSeq(), false
 			res.Rounds = append(res.Rounds, round)
 		}
 		round.CostMinor += max(line.GetCostMinor(), 0)

@@ -22,8 +22,8 @@ import (
 // are written apart. TestAuthorize_EveryProcedure finds a row without a handler; this one
 // follows each row to the shards.
 func TestProcedures_AgreeWithTheShards(t *testing.T) {
-	// Only leaders send the first. The second needs a seamless operator, and the third a list of players.
-	sent := map[string]bool{"ExchangeLimits": true, "SetCasinoToken": true, "FindPlayers": true}
+	// Only leaders send the first. The second needs a seamless operator, the third a list of players, and the fourth a wallet in ListBlocks.
+	sent := map[string]bool{"ExchangeLimits": true, "SetCasinoToken": true, "FindPlayers": true, "FindOwner": true}
 	for _, p := range api.Procedures() {
 		request, routed := callWell(t, p)
 		for _, r := range routed {

@@ -3,10 +3,12 @@ package gateway
 import (
 	"cmp"
 	"context"
+	"slices"
 	"sync"
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/wallet"
 )
 
 // protection implements ProtectionService.
@@ -19,22 +21,50 @@ func (p protection) SetLimits(ctx context.Context, req *edgereelv1.SetLimitsRequ
 
 // ListBlocks needs every shard of the directory, because any of them may know a wallet of the player.
 func (p protection) ListBlocks(ctx context.Context, req *edgereelv1.ListBlocksRequest) (*edgereelv1.ListBlocksResponse, error) {
-	if err := checkPlayer(req.GetPlayer()); err != nil {
+	switch err := checkPlayer(req.GetPlayer()); {
+	case req.GetWallet() != "" && req.GetPlayer() != "":
+		return nil, invalid("set either wallet or player")
+	case req.GetWallet() == "" && err != nil:
 		return nil, err
 	}
 	directory, err := p.wholeDirectory(ctx)
 	if err != nil {
 		return nil, err
 	}
-	found, _, errs := eachShard[edgereelv1.FindPlayerResponse](ctx, someShards{&operators{p.Gateway}, directory.Shards()}, &edgereelv1.FindPlayerRequest{Player: req.GetPlayer()})
+	shards := someShards{&operators{p.Gateway}, directory.Shards()}
+	if req.GetWallet() != "" {
+		return blocksOfOwner(ctx, shards, req.GetWallet())
+	}
+	return blocksOfPlayer(ctx, shards, req.GetPlayer())
+}
+
+func blocksOfPlayer(ctx context.Context, directory someShards, player string) (*edgereelv1.ListBlocksResponse, error) {
+	found, _, errs := eachShard[edgereelv1.FindPlayerResponse](ctx, directory, &edgereelv1.FindPlayerRequest{Player: player})
 	if err := cmp.Or(errs...); err != nil {
 		return nil, err
 	}
-	res := &edgereelv1.ListBlocksResponse{Blocks: activeBlocks(newestCopy(found, errs))}
+	res := &edgereelv1.ListBlocksResponse{Player: player, Blocks: activeBlocks(newestCopy(found, errs))}
 	for _, w := range walletsOf(found, errs) {
 		res.Wallets = append(res.Wallets, w.id)
 	}
 	return res, nil
+}
+
+func blocksOfOwner(ctx context.Context, directory someShards, text string) (*edgereelv1.ListBlocksResponse, error) {
+	id, err := wallet.ParseID(text)
+	if err != nil {
+		return nil, invalid("%s", err)
+	}
+	found, _, errs := eachShard[edgereelv1.FindOwnerResponse](ctx, directory, &edgereelv1.FindOwnerRequest{WalletId: id[:]})
+	for i, owner := range found {
+		if errs[i] != nil || owner.GetPlayer() == "" {
+			continue
+		}
+		if res, err := blocksOfPlayer(ctx, directory, owner.GetPlayer()); err != nil || slices.Contains(res.GetWallets(), id.String()) {
+			return res, err
+		}
+	}
+	return nil, cmp.Or[error](cmp.Or(errs...), api.RefuseWithHint("unknown_player", "Check the wallet's id.", "none of your players has the wallet %s; its player may have been erased", id))
 }
 
 // SignOut updates the wallets that it can reach, even if it then fails because of the others.

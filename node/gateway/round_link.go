@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -45,29 +46,57 @@ func (l launches) LinkRound(ctx context.Context, req *edgereelv1.LinkRoundReques
 }
 
 func (l launches) GetLinkedRound(ctx context.Context, req *edgereelv1.GetLinkedRoundRequest) (*edgereelv1.GetLinkedRoundResponse, error) {
-	link := ClaimsOf(ctx).RoundLink
-	if link == nil {
-		return nil, invalid("the token does not come from LinkRound")
-	}
-	res, err := l.showRound(ctx, link.Round, req.GetCursor())
+	asked := cmp.Or(ClaimsOf(ctx).RoundLink, &token.RoundLink{Round: req.GetRound(), Language: req.GetLanguage()})
+	tag, err := parseLanguage(asked.Language)
 	if err != nil {
 		return nil, err
 	}
-	if res.Language = link.Language; req.GetCursor() != "" {
+	res, err := l.showRound(ctx, asked.Round, req.GetCursor())
+	if err != nil {
+		return nil, err
+	}
+	if bound := admitted(ctx).principal.GetGame(); bound != "" && bound != res.GetGame() {
+		return nil, api.Refuse("wrong_game", "the token is for the game %s", bound)
+	}
+	for _, step := range res.GetSteps() {
+		step.TierName = tierName(l.cfg.Brands.Registered(res.GetOperator()), step.GetJackpot())
+	}
+	if res.Language = tag; req.GetCursor() != "" {
 		return res, nil
 	}
-	texts, err := (&lobby{l.Gateway}).pageTexts(ctx, link.Language)
+	if l.cfg.Rules != nil {
+		res.RulesJson, _ = l.cfg.Rules(res.GetModuleDigest(), tag) // without them, the round has the module's names
+	}
+	if ClaimsOf(ctx).RoundLink == nil {
+		return res, nil
+	}
+	texts, err := (&lobby{l.Gateway}).pageTexts(ctx, tag)
 	res.LanguageFiles = texts.GetLanguageFiles()
 	return res, err
 }
 
+func tierName(profile *wallet.Operator, prize *edgereelv1.JackpotPrize) string {
+	for _, pool := range profile.Jackpots() {
+		if pool.ID == prize.GetPool() {
+			return pool.DisplayName(prize.GetTier())
+		}
+	}
+	return prize.GetTier()
+}
+
 func (l launches) showRound(ctx context.Context, round, cursor string) (*edgereelv1.GetLinkedRoundResponse, error) {
 	ref, err := wallet.ParseRef(round)
-	switch {
+	switch own := admitted(ctx).principal.GetWallet(); {
 	case err != nil:
 		return nil, invalid("%s", err)
+	case admitted(ctx).demo:
+		return nil, api.Refuse("unknown_round", "a demo's rounds are not in the ledger")
+	case own != "" && own != ref.Wallet.String():
+		return nil, api.Refuse("wrong_wallet", "the round belongs to another wallet")
 	case l.cfg.ShowRound == nil:
 		return nil, api.Refuse("not_here", "node %s has no journal", l.cfg.Node)
+	case ClaimsOf(ctx).AuditsCluster():
+		return l.cfg.ShowRound(ctx, ref, cursor, 0)
 	}
 	// The leader checks that the wallet is the operator's, and its position includes every acknowledged step.
 	read := &edgereelv1.OperatorGetWalletResponse{}

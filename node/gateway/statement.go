@@ -5,6 +5,7 @@ import (
 	"context"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/wallet"
 )
 
 const (
@@ -19,6 +20,9 @@ func (o *operators) LookUpTransaction(ctx context.Context, req *edgereelv1.LookU
 	res := &edgereelv1.LookUpTransactionResponse{}
 	if n := len(req.GetTransactionId()); n == 0 || n > mostKeyBytes {
 		return nil, invalid("a transaction id must have 1 to %d bytes", mostKeyBytes)
+	}
+	if id, sentToCasino := wallet.ParseCasinoID(req.GetTransactionId()); sentToCasino && req.GetWallet() == "" {
+		return res, o.routeTo(ctx, o.cfg.Router.Slots().Of(id.Bet.Slot()), req, res)
 	}
 	return res, o.route(ctx, req, res)
 }

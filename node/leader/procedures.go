@@ -58,6 +58,7 @@ var procedures = byName(
 	answers((*Service).getStatement, searches),
 	answers((*Service).findPlayer, ends),
 	answers((*Service).findPlayers, searches|ends),
+	answers((*Service).findOwner, searches),
 	answers((*Service).matchPlayers, searches|ends),
 	answers((*Service).blockWallet, ends),
 	answers((*Service).setLimits, ends|fansOut),

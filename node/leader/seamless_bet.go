@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/edgereel/edgereel/consensus"
@@ -33,6 +34,7 @@ type flight struct {
 
 // flights holds the attempts in progress. The mutex guards byWallet.
 type flights struct {
+	count    atomic.Uint32
 	mu       sync.Mutex
 	byWallet map[wallet.ID]*flight
 }
@@ -85,6 +87,7 @@ func (s *Service) proposeStep(ctx context.Context, p *spin) (res wallet.Result, 
 	if _, err := io.ReadFull(s.cfg.Rand, f.bet[:]); err != nil {
 		return res, notReady(fmt.Errorf("draw the id of a bet: %w", err))
 	}
+	s.cfg.Group.View(func(sh *wallet.Shard) { f.bet = sh.TraceBet(f.bet, id, uint16(s.flights.count.Add(1))) })
 	if p.step.GrantID != "" && sendsPromoTypes(casino) {
 		f.bet = pam.WithPromoTypes(f.bet)
 	}

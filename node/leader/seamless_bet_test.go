@@ -360,6 +360,15 @@ func TestSender_RefusedWinStopsBetsUntilItIsSettled(t *testing.T) {
 		if len(left) != 1 || left[0].GetStatus() != "refused" || left[0].GetRefusal() != string(pam.AlreadySettled) {
 			t.Fatalf("the outbox has %v", left)
 		}
+		expectDelivery := func(status, meaning string) {
+			t.Helper()
+			found := p.lookUp(t, left[0].GetTransactionId(), "", "APPLIED", meaning)
+			newest := served[*edgereelv1.GetStatementResponse](t, &p.bench, &edgereelv1.GetStatementRequest{Wallet: p.wallet.String(), Limit: 1, NewestFirst: true})
+			if found.GetDelivery() != status || newest.GetLines()[0].GetDelivery() != status {
+				t.Errorf("want %s, but the win is {%v} and the statement {%v}", status, found, newest)
+			}
+		}
+		expectDelivery("refused", string(pam.AlreadySettled))
 		settle := func(approver string) (*edgereelv1.SettleOutboxItemResponse, error) {
 			return serve[*edgereelv1.SettleOutboxItemResponse](&p.bench, &edgereelv1.SettleOutboxItemRequest{
 				Wallet: p.wallet.String(), TransactionId: left[0].GetTransactionId(), Settlement: "remove", Approver: approver, Reason: "paid by hand",
@@ -378,6 +387,7 @@ func TestSender_RefusedWinStopsBetsUntilItIsSettled(t *testing.T) {
 		if res, err := settle("Bob"); err != nil || !res.GetSettled() {
 			t.Fatalf("the second approval gives %v, %v", res, err)
 		}
+		expectDelivery("settled", `"paid by hand". Bob approved that`)
 		if _, err := p.play(p.session, step, ""); err != nil {
 			t.Errorf("the next bet gives %v", err)
 		}

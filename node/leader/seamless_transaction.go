@@ -3,6 +3,7 @@ package leader
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
 	"time"
 
@@ -14,8 +15,8 @@ import (
 	"github.com/edgereel/edgereel/wallet/amounts"
 )
 
-// This file looks up the ids that a seamless wallet's casino was sent. The ledger has no index of them,
-// so a search follows the wallet's records from the newest, and can take several calls.
+// This file looks up the ids that a seamless wallet's casino was sent. A bet's id leads to its first
+// records. Any other search follows the wallet's records from the newest, and can take several calls.
 
 const (
 	stateApplied   = edgereelv1.TransactionState_TRANSACTION_STATE_APPLIED
@@ -28,7 +29,7 @@ const (
 	searchPerCall = 2 * time.Second
 )
 
-func (s *Service) describeCasinoTransaction(ctx context.Context, call *Call, w wallet.ID, id wallet.ItemID, cursor string) (proto.Message, error) {
+func (s *Service) describeCasinoTransaction(ctx context.Context, call *Call, w wallet.ID, id wallet.ItemID, bet placedBet, cursor string) (proto.Message, error) {
 	search := casinoSearch{trail: s.trailOf(ctx, w), item: id}
 	s.cfg.Group.View(func(sh *wallet.Shard) { search.outbox, _ = sh.Outbox(w) })
 	// Reading the wallet after its outbox finds a bet that has moved from there to the journal meanwhile.
@@ -39,10 +40,20 @@ func (s *Service) describeCasinoTransaction(ctx context.Context, call *Call, w w
 	res := &edgereelv1.LookUpTransactionResponse{
 		Wallet: w.String(), Currency: found.View.Currency.Code, Exponent: uint32(found.View.Currency.Exponent), Position: s.position(found), CasinoRound: id.Bet.String(),
 	}
-	if res.State, res.Meaning = search.unplayed(); res.GetMeaning() != "" {
+	search.res = res
+	fromSeq := found.View.LastSeq
+	if bet.wallet() != w {
+		bet = placedBet{}
+	} else {
+		res.BetMinor, res.BetTimeMs = bet.intent.CostMinor, bet.intent.TimeMS
+	}
+	if res.State, res.Meaning = search.unplayed(bet.decision); res.GetMeaning() != "" {
 		return res, nil
 	}
-	err = search.inJournal(res, found.View.LastSeq, cursor)
+	if firstStepTells := id.Kind == wallet.ItemBet || id.Kind == wallet.ItemCancel; firstStepTells && bet.playedSeq != 0 {
+		fromSeq, cursor = bet.playedSeq, ""
+	}
+	err = search.inJournal(res, fromSeq, cursor)
 	if journal.IsPruned(err) {
 		res.State, res.Meaning = stateUnknown, "The operations that are kept do not have it, but older ones were deleted after the retention term. It may have been applied."
 		return res, nil
@@ -56,28 +67,53 @@ type casinoSearch struct {
 
 	item   wallet.ItemID
 	outbox wallet.Outbox
+	res    *edgereelv1.LookUpTransactionResponse
 }
 
 // waiting returns the status of the round's item of a kind, or "" if the outbox has none.
 func (c *casinoSearch) waiting(kind wallet.ItemKind) wallet.ItemStatus {
-	for _, item := range c.outbox.Items {
-		if item.ItemID == (wallet.ItemID{Bet: c.item.Bet, Kind: kind}) {
-			return c.outbox.Status(&item)
-		}
+	if item := c.outbox.Find(wallet.ItemID{Bet: c.item.Bet, Kind: kind}); item != nil {
+		return c.outbox.Status(item)
 	}
 	return ""
 }
 
-// delivery says whether the casino still has to acknowledge the round's win or cancellation.
+// delivery notes in the response what has become of the round's win or cancellation, and describes that.
 func (c *casinoSearch) delivery(kind wallet.ItemKind) string {
-	if status := c.waiting(kind); status != "" {
+	id := wallet.ItemID{Bet: c.item.Bet, Kind: kind}
+	status := c.outbox.Delivery(id)
+	c.res.Delivery = string(status)
+	switch item := c.outbox.Find(id); {
+	case status == wallet.ItemRefused:
+		return fmt.Sprintf(" The casino has not acknowledged it: it has refused it with %s, and the outbox keeps it.", item.Refusal)
+	case item != nil:
 		return fmt.Sprintf(" The casino has not acknowledged it: the outbox has it with the status %s.", status)
+	case status == wallet.ItemSettled:
+		return " The casino did not acknowledge it, and staff have settled it." + c.approvals(id)
+	case status == wallet.ItemEnded:
+		return " The casino has acknowledged it, or staff have removed it from the outbox."
+	case kind == wallet.ItemCancel:
+		return " The casino has acknowledged it, or never booked the bet."
 	}
-	return " The casino has acknowledged it, or staff have removed it from the outbox."
+	return " The casino has acknowledged it."
 }
 
-// unplayed describes a bet that the outbox shows not to have been played. It returns no text for any other.
-func (c *casinoSearch) unplayed() (edgereelv1.TransactionState, string) {
+// approvals says who settled an item and why. It leaves out a record that cannot be read.
+func (c *casinoSearch) approvals(id wallet.ItemID) (text string) {
+	settled := c.outbox.Settled[slices.IndexFunc(c.outbox.Settled, func(s wallet.SettledItem) bool { return s.ItemID == id })]
+	for _, seq := range []uint64{settled.FirstSeq, settled.SecondSeq} {
+		op, _ := c.s.decidedOp(c.ctx, seq)
+		r, err := c.read(seq)
+		if approval, ok := op.(*wallet.SettleItem); ok && err == nil {
+			text += fmt.Sprintf(" %s approved that at %s UTC: %q.", approval.Approver, time.UnixMilli(r.TimeMS).UTC().Format(time.DateTime), approval.Reason)
+		}
+	}
+	return text
+}
+
+// unplayed describes a bet that was not played according to the outbox, or to the operation that
+// decided it, which may be nil. It returns no text for any other.
+func (c *casinoSearch) unplayed(decision wallet.Op) (edgereelv1.TransactionState, string) {
 	switch {
 	case c.waiting(wallet.ItemBet) == wallet.ItemInDoubt:
 		return statePending, "The bet is from before a restore, and the lost history may have played it. Reconcile, and then settle it in the outbox."
@@ -85,6 +121,8 @@ func (c *casinoSearch) unplayed() (edgereelv1.TransactionState, string) {
 		return statePending, "The bet is being sent. It will be played or cancelled."
 	case c.waiting(wallet.ItemCancel) != "":
 		return c.cancelled()
+	case decision != nil && decision.Kind() == wallet.KindDelivery:
+		return c.afterOutbox(decision)
 	}
 	return 0, ""
 }

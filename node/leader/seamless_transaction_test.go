@@ -8,6 +8,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/node/leader"
 	"github.com/edgereel/edgereel/node/seamless/pam"
@@ -82,6 +84,46 @@ func TestLookUpTransaction_FollowsABetThatIsCancelled(t *testing.T) {
 	})
 }
 
+// A bet's id alone leads to its wallet, however many records follow, but only for its own brand.
+func TestLookUpTransaction_NeedsNoWallet(t *testing.T) {
+	withCasino(t, func(t *testing.T, c *casinoBench) {
+		p := c.player(t, casinoFundsMinor)
+		played, err := p.play(p.session, 1, "")
+		if synctest.Wait(); err != nil {
+			t.Fatal(err)
+		}
+		c.on(func(_ http.ResponseWriter, r *http.Request, _ string) bool { <-r.Context().Done(); return true })
+		_, _ = p.play(p.session, 2, "")
+		synctest.Wait()
+		cancelled := p.outbox(t)[0].GetCasinoRound()
+		c.intercept.Store(nil)
+		<-time.After(time.Hour)
+		for step := range uint64(20) {
+			if _, err := p.play(p.session, step+2, ""); err != nil {
+				t.Fatal(err)
+			}
+		}
+		synctest.Wait()
+		var reads touched
+		p.restart(func(cfg *leader.Config) { reads.Journal, cfg.Journal = cfg.Journal, &reads })
+		for id, want := range map[string]string{played.GetCasinoRound(): played.GetRound(), cancelled: ""} {
+			reads.seqs = nil
+			found := served[*edgereelv1.LookUpTransactionResponse](t, &p.bench, &edgereelv1.LookUpTransactionRequest{TransactionId: id + "-bet"})
+			isCancelled := found.GetState() == edgereelv1.TransactionState_TRANSACTION_STATE_CANCELLED
+			if found.GetWallet() != p.wallet.String() || found.GetBetMinor() != 100 || found.GetTransaction().GetRound() != want || isCancelled != (want == "") || len(reads.seqs) > 3 {
+				t.Errorf("%s gives {%v} after %d reads", id, found, len(reads.seqs))
+			}
+			rival := p.bench
+			rival.who = &edgereelv1.Principal{Operator: "acme"}
+			foreign := served[*edgereelv1.LookUpTransactionResponse](t, &rival, &edgereelv1.LookUpTransactionRequest{TransactionId: id})
+			madeUp := served[*edgereelv1.LookUpTransactionResponse](t, &p.bench, &edgereelv1.LookUpTransactionRequest{TransactionId: id[:24] + "00000000"})
+			if !proto.Equal(foreign, madeUp) || madeUp.GetWallet() != "" {
+				t.Errorf("another brand gets {%v}, and an id that was not sent {%v}", foreign, madeUp)
+			}
+		}
+	})
+}
+
 // unscannable is a journal whose archive is unavailable for a scan.
 type unscannable struct{ leader.Journal }
 
@@ -102,7 +144,7 @@ func TestLookUpTransaction_SaysNeverSeenOnlyAfterTheLastRecord(t *testing.T) {
 		p.restart(func(cfg *leader.Config) { // each record takes a second, as in a slow archive
 			cfg.Now = func() time.Time { now = now.Add(time.Second); return now }
 		})
-		for id, state := range map[string]string{rounds[0] + "-bet": "APPLIED", strings.Repeat("5f", 16) + "-bet": "NEVER_SEEN"} {
+		for id, state := range map[string]string{rounds[0] + "-win": "APPLIED", strings.Repeat("5f", 16) + "-bet": "NEVER_SEEN"} {
 			cursor := p.lookUp(t, id, "", "UNKNOWN", "next_cursor").GetNextCursor()
 			for {
 				res, err := serve[*edgereelv1.LookUpTransactionResponse](&p.bench, &edgereelv1.LookUpTransactionRequest{Wallet: p.wallet.String(), TransactionId: id, Cursor: cursor}, "")

@@ -9,8 +9,8 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// This file looks up a bet that was not played and has left the outbox. No link leads to its records,
-// so the search scans the shard's journal, as far as one call may.
+// This file looks up a bet that was not played and has left the outbox, if its id does not lead to its
+// records. No link does either, so the search scans the shard's journal, as far as one call may.
 
 const (
 	unplayedWindow = 4096
@@ -41,9 +41,9 @@ func (c *casinoSearch) afterOutbox(op wallet.Op) (edgereelv1.TransactionState, s
 	const notBooked = "The bet was not played. The casino did not book it, so no cancellation was sent."
 	delivery, _ := op.(*wallet.Delivery)
 	switch {
-	case itemOf(op).Kind == wallet.ItemCancel:
+	case itemOf(op).Kind == wallet.ItemCancel, delivery != nil && delivery.Outcome != wallet.BetNotBooked:
 		return c.cancelled()
-	case delivery == nil || delivery.Outcome != wallet.BetNotBooked:
+	case delivery == nil:
 		return stateUnknown, noRound + "The bet was sent, and staff may have settled it after a restore: `edgereel operator reconcile` tells."
 	case c.item.Kind == wallet.ItemCancel:
 		return stateNeverSeen, notBooked

@@ -45,6 +45,7 @@ func (s *Service) readStatement(ctx context.Context, call *Call, req *edgereelv1
 		}
 		return res, p.checkPeriod(res, req)
 	}
+	s.cfg.Group.View(func(sh *wallet.Shard) { p.outbox, _ = sh.Outbox(v.Wallet) })
 	if p.toMS == 0 {
 		p.toMS = math.MaxInt64
 	}
@@ -82,6 +83,7 @@ type pager struct {
 
 	fromMS, toMS int64
 	newest       *wallet.Result
+	outbox       wallet.Outbox
 }
 
 // page fills in the lines of res and the cursor for the next page.
@@ -113,6 +115,9 @@ func (p *pager) page(res *edgereelv1.GetStatementResponse, req *edgereelv1.GetSt
 	})
 	if err == nil && at != nil {
 		at, err = p.read(at.Seq)
+	}
+	if err == nil && at != nil && req.GetSkipToGame() != "" {
+		at, err = p.skipToGame(at, req.GetSkipToGame())
 	}
 	// Read one extra line to find out whether there is another page.
 	var lines []*wallet.Result
@@ -186,6 +191,7 @@ func (p *pager) fill(res *edgereelv1.GetStatementResponse, lines []*wallet.Resul
 		if err := p.voidWins(line, r); err != nil {
 			return err
 		}
+		line.Delivery = string(p.outbox.DeliveryAfter(r))
 		res.Lines = append(res.Lines, line)
 	}
 	if !newestFirst {

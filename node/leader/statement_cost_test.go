@@ -132,3 +132,28 @@ func TestStatement_CostOfTenTimesTheHistory(t *testing.T) {
 		}
 	}
 }
+
+func TestStatement_SkipsTheRoundsOfOtherGames(t *testing.T) {
+	a := &aged{bench: newBench(t, oneshard.Operator, nil)}
+	b := a.bench
+	comet := served[*edgereelv1.OpenSessionResponse](t, b, &edgereelv1.OpenSessionRequest{Wallet: b.wallet.String(), Game: "comet-spins", Key: "c", ClientSeed: "luck"})
+	wanted := served[*edgereelv1.PlayResponse](t, b, &edgereelv1.PlayRequest{Wallet: b.wallet.String(), Session: comet.GetSession().GetSession(), Step: 1, Mode: "base", StakeMinor: 10})
+	session, player := b.open(t), b.who
+	for step := range uint64(3000) {
+		if step%1000 == 0 {
+			b.backOffice()
+			b.deposit(t, fmt.Sprint("top-up-", step), 100_000)
+			b.who = player
+		}
+		if _, err := b.play(session, step+1, ""); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for game, want := range map[string]string{"comet-spins": wanted.GetRound(), "never-played": ""} {
+		a.forget()
+		page := served[*edgereelv1.GetStatementResponse](t, b, &edgereelv1.GetStatementRequest{Wallet: b.wallet.String(), Limit: 10, NewestFirst: true, SkipToGame: game})
+		if page.GetLines()[0].GetRound() != want || page.GetNextCursor() != "" || len(a.journal.seqs) > 500 {
+			t.Errorf("%s has the page {%v} after %d reads", game, page, len(a.journal.seqs))
+		}
+	}
+}

@@ -87,6 +87,30 @@ func (t *trail) findBack(newest *wallet.Result, beyond func(*wallet.Result) bool
 	return found, err
 }
 
+// skipToGame goes back to the newest record of one of a game's rounds. If there is none within the
+// limits of a call, it returns the oldest record that it has reached.
+func (t *trail) skipToGame(at *wallet.Result, game string) (*wallet.Result, error) {
+	deadline := t.s.cfg.Now().Add(searchPerCall)
+	for (at.Game != game || at.Round == 0) && !t.isOldest(at) && len(t.records) < mostSearched && t.s.cfg.Now().Before(deadline) {
+		// If the record n places back is the session's step n earlier, all those between are its steps.
+		from := at
+		sameRun := func(r *wallet.Result) bool {
+			return r == from || r.Kind == wallet.KindPlay && from.Kind == wallet.KindPlay && r.Session == from.Session && r.WalletSeq-r.Step == from.WalletSeq-from.Step
+		}
+		before, err := wallet.FindBack(from, func(seq uint64) (*wallet.Result, error) {
+			if seq <= t.boundary.Seq {
+				return &wallet.Result{}, nil
+			}
+			return t.read(seq)
+		}, sameRun)
+		if err != nil || before == nil || before.Seq == 0 {
+			return at, err
+		}
+		at = before
+	}
+	return at, nil
+}
+
 const (
 	// recentOperations keeps the frequent searches near a wallet's newest record out of the cache.
 	recentOperations = 128

@@ -23,13 +23,27 @@ func (s *Service) lookUpTransaction(ctx context.Context, call *Call, req *edgere
 }
 
 func (s *Service) describeTransaction(ctx context.Context, call *Call, req *edgereelv1.LookUpTransactionRequest) (proto.Message, error) {
+	id, sentToCasino := wallet.ParseCasinoID(req.GetTransactionId())
+	var bet placedBet
+	var err error
+	if sentToCasino {
+		if bet, err = s.findBet(ctx, id.Bet); err != nil {
+			return nil, err
+		}
+	}
+	if sentToCasino && req.GetWallet() == "" {
+		if s.cfg.Group.View(func(sh *wallet.Shard) { err = call.own(sh, bet.wallet()) }); err != nil {
+			return &edgereelv1.LookUpTransactionResponse{State: stateUnknown, Meaning: "The id leads to none of your wallets. If it is older than ledger version 12, name its wallet."}, nil
+		}
+		return s.describeCasinoTransaction(ctx, call, bet.wallet(), id, bet, req.GetCursor())
+	}
 	found, err := s.read(ctx, call, req.GetWallet())
 	if err != nil {
 		return nil, err
 	}
 	v := found.View
-	if id, ok := wallet.ParseCasinoID(req.GetTransactionId()); ok && v.Seamless {
-		return s.describeCasinoTransaction(ctx, call, v.Wallet, id, req.GetCursor())
+	if sentToCasino && v.Seamless {
+		return s.describeCasinoTransaction(ctx, call, v.Wallet, id, bet, req.GetCursor())
 	}
 	var t wallet.Transaction
 	check := s.checkKeys(func(sh *wallet.Shard) *wallet.KeyCheck {

@@ -100,7 +100,7 @@ test("support sets a limit, sees why the player cannot play, and excludes them",
   await rows(page, "Catalogue").getByText("harbor-lines").waitFor();
 
   await button(page, "Exclude the player").click();
-  await review(page, { Term: "6 months" });
+  await review(page, { Kind: "Self-exclusion", Term: "6 months" });
   await sees(page, /at least until .* Nobody can undo .* lasts until staff lift it/);
   await audit(page, "agent-wallet");
   await button(page, "Confirm").click();
@@ -111,9 +111,37 @@ test("support sets a limit, sees why the player cannot play, and excludes them",
   await page.goto(page.url().replace("player=ann", "player=bob"));
   await sees(page, "does not belong to the player");
   await button(page, "Exclude the player").click();
-  await review(page, { Term: "No end" });
+  await review(page, { Kind: "Self-exclusion", Term: "No end" });
   await button(page, "Confirm").click();
   await sees(page, "Not applied: the wallet is another player's");
+});
+
+test("a player without a wallet is excluded until a date", async (t) => {
+  const page = await consoleAs(t, "SUPPORT");
+  await search(page, "ANN");
+  await go(page, "Exclude a player with this id, who has no wallet yet");
+  await sees(page, "The player ann has a similar id");
+  await button(page, "Exclude the player").click();
+  assert.equal(await page.getByLabel(/^Kind/).inputValue(), "");
+  await review(page, { Kind: "Self-exclusion", Term: "Until a date", "Last day": "2020-02-29" });
+  await sees(page, "Enter a last day that is not in the past.");
+  await page.getByLabel(/^Last day/).fill("2099-02-28");
+  await page.getByLabel("Reason").fill("я".repeat(194));
+  await button(page, "Review").click();
+  await sees(page, "Only its first 128 characters fit.");
+  await review(page, {});
+  await button(page, "Confirm").click();
+  assert.match(String(await cells(page, "Blocks")), /^self-exclusion,.*after 2099-03-01 00:00:00,Ticket <7>/);
+});
+
+test("a link opens in a new tab without signing in, and signing out ends both", async (t) => {
+  const page = await consoleAs(t, "SUPPORT");
+  const opened = page.context().waitForEvent("page");
+  await page.getByRole("link", { name: "Money", exact: true }).click({ modifiers: ["ControlOrMeta"] });
+  const other = await opened;
+  await sees(other, "carla at demo");
+  await button(other, "Sign out").click();
+  await button(page, "Sign in").waitFor();
 });
 
 test("a grant whose responses are lost is made once", async (t) => {
@@ -266,7 +294,7 @@ test("a token gets only the tabs that it can use", async (t) => {
     await go(page, "Support");
     await sees(page, "Search for an id");
     await search(page, `${ann.wallet}-1`);
-    await sees(page, "Win so far");
+    await sees(page, "Step 1");
     assert.deepEqual(refused, [], who);
     await button(page, "Sign out").click();
     await signIn(page, process.env.EDGEREEL_OPERATOR_TOKEN);

@@ -110,6 +110,8 @@ export const button = (page, name) => page.getByRole("button", { name, exact: tr
 export const sees = (page, text) => page.getByText(text).first().waitFor();
 export const rows = (page, name) => page.getByRole("region", { name, exact: true }).locator("tbody tr");
 
+export const fact = (page, name) => page.locator(`dt:text-is("${name}") + dd`).innerText();
+
 export const go = (page, name) => page.getByRole("link", { name, exact: true }).click();
 
 /** Waits for a table, and returns the texts of its cells. */

@@ -40,7 +40,7 @@ test("a pot is shown, won, verified and found again", async (t) => {
   await inspect(page, "jackpot-lobby");
   await page.goto(`${origin}/console#support/round?id=${wallet}-1`);
   await sees(page, /0.32 EUR so far.*grand jackpot of 0.02 EUR/);
-  assert.equal((await page.locator("canvas").first().getAttribute("aria-label")).match(/ember 0.10 EUR/g).length, 3);
+  assert.equal((await page.locator("canvas").first().getAttribute("aria-label")).match(/ember 0.10 EUR/gi).length, 3);
 
   t.diagnostic("a win in a frame");
   const lobbyUrl = await serve(

@@ -12,7 +12,7 @@ test("without the analytics service, the console shows the ledger and says what 
   await sees(page, /The report is not available: .*analytics service/);
   await go(page, "Money");
   await search(page, round);
-  await sees(page, /screens are not available: .*analytics service/);
+  await sees(page, "Step 1");
   assert.match(String(await cells(page, "Steps")), /^1,.*,play,0.10,/);
   await search(page, player);
   await sees(page, /Transactions were not searched: .*analytics service/);

@@ -35,11 +35,12 @@ test("a gamble shows what is at risk, over the reels that led to it", async () =
   assert.deepEqual([outcome(0n), outcome(5n).text], [{ won: false, text: "100 at risk" }, "100 at risk, 5 is yours"]);
 });
 
-test("a jackpot's prize is not spread over held symbols", () => {
+test("neither a jackpot nor the prize for a full vault is spread over held symbols", () => {
   const jackpot = { prizeMinor: 5000n };
-  const vault = (text, winMinor) => stepOf({ grid: gridOf(text), feature: "vault" }, { winMinor, jackpot });
-  const { screens } = readRound("ember-vault", [vault("ember|empty", 5010n), vault("ember|ember", 30n)], String);
-  assert.deepEqual([...screens[0].captions.values()], ["10", "30"]);
+  const vault = (text, fields) => stepOf({ grid: gridOf(text), feature: "vault", ...fields }, { jackpot });
+  const steps = [vault("ember|empty", { win: "10" }), vault("ember|ember", { win: "380", plan: "steady", full: true })];
+  const { screens, extraPrize } = readRound("ember-vault", steps, String);
+  assert.deepEqual([[...screens[0].captions.values()], extraPrize], [["10", "30"], 350n]);
 });
 
 test("a pot climbs to its committed amount, and falls at once", async () => {

@@ -6,6 +6,7 @@ import {
   button,
   cells,
   consoleAs,
+  fact,
   go,
   operate,
   origin,
@@ -100,6 +101,62 @@ test("a broken wallet stops Autoplay, and an expired session leads to the lobby"
   await shoot(page, "seamless-expired");
 });
 
+test("every view says that a win hangs, is refused or was settled, and finds a cancelled bet", async (t) => {
+  const game = await launch(t, "fay", 100_000);
+  await delivered();
+  await casino("fay", { fault: "hangs-on-wins" });
+  const waiting = async () => (await asNova("OutboxService/ListOutbox", {})).items;
+  let win;
+  while (!win) {
+    await playRound(game);
+    win = (await waiting()).find(({ kind, amountMinor }) => kind === "win" && amountMinor > 0);
+  }
+  const [lee, linked] = [await consoleAs(t, "NOVA"), await tab(t)];
+  await linked.goto((await asNova("RoundLinkService/LinkRound", { round: win.round })).url);
+  await search(lee, win.transactionId.toUpperCase());
+  const allSay = async (text) => {
+    await lee.locator(".facts").getByText(text).waitFor();
+    await linked.reload();
+    assert.equal(await fact(linked, "Payment"), text);
+    await button(game, "History").click();
+    await rows(game, "Your rounds").first().getByText(text).waitFor();
+    await button(game, `Show round ${win.round.split("-")[1]}`).click();
+    assert.equal(await fact(game, "Payment"), text);
+    await button(game, "Close").click();
+  };
+  await allSay("not paid yet");
+  await casino("fay", { fault: "refuses-wins" });
+  await allSay("refused by the casino");
+  await sees(lee, "it has refused it with PAM_ERR_ACC_NOT_FOUND");
+  await sees(lee, "Player fay");
+  await audit(lee, "seamless-refused");
+  const order = { wallet: win.wallet, transactionId: win.transactionId, settlement: "remove", reason: "Paid by hand" };
+  for (const token of [EDGEREEL_NOVA_TOKEN, process.env.EDGEREEL_CASHIER_TOKEN])
+    await operate("OutboxService/SettleOutboxItem", order, token);
+  await allSay("settled by staff");
+  await sees(lee, /lee approved that at .*Paid by hand.* kim approved that/);
+  await go(lee, "Open the wallet");
+  await rows(lee, "Ledger entries").first().getByText("settled").waitFor();
+
+  const { balanceMinor } = await casino("fay", { fault: "books-and-hangs" });
+  await spin(game);
+  await sees(game, "Your casino is not responding, so no round was played.");
+  const { casinoRound, kind } = (await waiting()).find(({ wallet }) => wallet === win.wallet);
+  assert.equal(kind, "cancel");
+  await search(lee, casinoRound.replace(/^(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-"));
+  await sees(lee, /The bet was not played.* A cancellation refunds it\. The casino has not acknowledged it/);
+  await casino("fay", { fault: "" });
+  await sees(lee, /A cancellation refunds it\. The casino has acknowledged it/);
+  await sees(lee, "The bet of 0.10 EUR was made at");
+  await sees(lee, "Player fay");
+  assert.equal((await casino("fay")).balanceMinor, balanceMinor);
+  await audit(lee, "seamless-cancelled");
+  const carla = await consoleAs(t, "DEMO");
+  await search(carla, `${casinoRound}-cancel`);
+  await sees(carla, "Nothing that this token may see");
+  await game.close();
+});
+
 test("the console shows refused wins, and two approvers settle one", async (t) => {
   const games = [await launch(t, "dewi", 5000, "id"), await launch(t, "eva", 5000)];
   await delivered();
@@ -148,7 +205,7 @@ test("the console shows refused wins, and two approvers settle one", async (t) =
   await sees(lee, "The casino keeps this player's balance");
   await sees(lee, "The casino was not asked.");
   await rows(lee, "Rounds").getByText("at the casino").first().waitFor();
-  const casinoRound = (await cells(lee, "Ledger entries")).find((entry) => entry[1] === "play")[7];
+  const casinoRound = (await cells(lee, "Ledger entries")).find((entry) => entry[1] === "play")[8];
   assert.ok(casinoRound);
   await audit(lee, "seamless-wallet");
   await rows(lee, "Rounds").first().getByRole("link").click();

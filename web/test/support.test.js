@@ -1,10 +1,10 @@
 // The console's Support page, used with personal tokens that have one role.
 import assert from "node:assert/strict";
+import { readFile } from "node:fs/promises";
 import { test } from "node:test";
-import { audit, button, buy, cells, consoleAs, go, operate, rows, search, sees, spin, tab } from "./browser.js";
+import { audit, button, buy, cells, consoleAs, fact, go, operate, rows, search, sees, spin, tab } from "./browser.js";
 import { newCustomer } from "./customer.js";
 
-const fact = (page, name) => page.locator(`dt:text-is("${name}") + dd`).innerText();
 const screens = (page) => page.locator("canvas").evaluateAll((all) => all.map((canvas) => canvas.ariaLabel));
 const nothing = "Nothing that this token may see";
 
@@ -35,6 +35,7 @@ test("one box finds players, wallets and transactions, whatever their ids contai
   await rows(page, "Transaction").first().waitFor({ state: "detached" });
   await rows(page, "Ledger entries").getByText(reason).waitFor();
   assert.equal(await fact(page, "Blocked"), "play, deposits");
+  await sees(page, `Player ${name}`);
 
   await search(page, name);
   await rows(page, "Search results").nth(1).waitFor();
@@ -92,10 +93,10 @@ test("a round has the screens that the player saw, and a link that survives sign
 
   const page = await consoleAs(t, "OPERATOR");
   await search(page, `${wallet}-1`);
-  await sees(page, "Closed (UTC)");
+  await sees(page, "Time of the end");
   assert.deepEqual(await screens(page), seen.slice(0, 24));
   assert.deepEqual(await Promise.all(["Mode", "Stake", "Cost"].map((name) => fact(page, name))), [
-    "buy",
+    "Buy the vault",
     "0.10 EUR",
     "2.50 EUR",
   ]);
@@ -112,7 +113,7 @@ test("a round has the screens that the player saw, and a link that survives sign
   await button(colleague, "Replay").click();
   await sees(colleague, "with the same result");
   assert.deepEqual(await screens(colleague), seen.slice(0, 24));
-  await sees(await consoleAs(t, "ZENITH", link.hash), "the reports have no such round");
+  await sees(await consoleAs(t, "ZENITH", link.hash), "the wallet belongs to another operator");
 });
 
 test("a round shows each tumble, and says if it was free or ended without the player", async (t) => {
@@ -120,7 +121,8 @@ test("a round shows each tumble, and says if it was free or ended without the pl
   const page = await consoleAs(t, "OPERATOR");
   await grant("welcome", "harbor-lines", 1);
   await search(page, (await (await openSession("harbor-lines"))({ grantId: "welcome" })).round);
-  assert.equal(await fact(page, "Cost"), "free round, grant welcome");
+  assert.equal(await fact(page, "Cost"), "free");
+  await rows(page, "Steps").getByText("free, grant welcome").waitFor();
 
   const play = await openSession("quarry-falls");
   let played;
@@ -128,7 +130,7 @@ test("a round shows each tumble, and says if it was free or ended without the pl
   while (played.winMinor === "0");
   const count = 1 + JSON.parse(atob(played.presentation)).falls.length;
   await search(page, played.round);
-  await sees(page, `screen ${count} of ${count}`);
+  await sees(page, `Step 1.${count}`);
   assert.equal(new Set(await screens(page)).size, count);
   const paid = (await page.locator(".wins b").allInnerTexts()).map((text) =>
     text.replace(/\D/g, "").replace(/^0+/, ""),
@@ -140,14 +142,60 @@ test("a round shows each tumble, and says if it was free or ended without the pl
 
   const { round, session } = await (await openSession("comet-spins"))({ mode: "buy" });
   await search(page, round);
-  await sees(page, "Win so far");
+  await sees(page, "free spins left");
+  assert.equal(await fact(page, "Return"), "open");
   const reason = "Account closed";
   await operate("BlockPlayer", { player, key: player, person: "support", reason });
   const order = { wallet, session, round, approver: "support", resolution: "RESOLUTION_PLAY_ON", reason };
   let resolved = false;
   while (!resolved) ({ resolved } = await operate("ResolveRound", order));
-  await sees(page, "Closed (UTC)");
-  assert.equal(await fact(page, "Status"), "played to its end without the player");
+  await sees(page, "This round was finished without the player.");
+  await page.locator("figcaption").getByText("played without the player").first().waitFor();
+  assert.match(String(await cells(page, "Blocks")), /^block,.*Account closed/);
   await rows(page, "Steps").getByText("Account closed").first().waitFor();
   await audit(page, "support-resolved");
+});
+
+test("a wallet's rounds are filtered and paged by links, and its statement is exported", async (t) => {
+  const { wallet, openSession, deposit, statement } = await newCustomer();
+  await (await openSession("lantern-ways"))();
+  const play = await openSession("harbor-lines");
+  for (let n = 0; n < 510; n++) await play();
+  await deposit("=1+1", 1);
+  const numbers = async () => (await cells(page, "Rounds")).map(([link]) => Number(link.slice(6)));
+  const listing = (number) => rows(page, "Rounds").getByRole("link", { name: `round ${number}`, exact: true });
+
+  const page = await consoleAs(t, "OPERATOR", `#support/wallet?id=${wallet}`);
+  await listing(511).waitFor();
+  await go(page, "Older rounds");
+  await listing(461).click();
+  await sees(page, "Step 1");
+  await page.goBack();
+  await listing(461).waitFor();
+
+  await page.getByLabel("Game id").fill("Lantern-Ways ");
+  await button(page, "Filter").click();
+  await listing(1).waitFor();
+  assert.deepEqual(await numbers(), [1]);
+  await page.getByLabel("Round number or transaction id").fill("1");
+  await button(page, "Look up").click();
+  assert.equal(await fact(page, "Round"), `${wallet}-1`);
+  await page.goBack();
+
+  const saved = async () => {
+    const [file] = await Promise.all([page.waitForEvent("download"), button(page, "Download the statement").click()]);
+    return (await readFile(await file.path(), "utf8")).trimEnd().split("\r\n").slice(1);
+  };
+  const lines = await saved();
+  const { balanceMinor, walletSeq } = (await operate("GetWallet", { wallet })).wallet;
+  assert.equal(lines.length, Number(walletSeq));
+  assert.match(lines.at(-1), new RegExp(`"deposit",0.01,${(balanceMinor / 100).toFixed(2)},.*"'=1\\+1"`));
+  await audit(page, "support-filter");
+
+  const minuteBefore = new Date((await statement())[0].timeMs - 60_000).toISOString().slice(0, 16);
+  await page.getByLabel("To (UTC)").fill(minuteBefore);
+  await button(page, "Filter").click();
+  await listing(1).waitFor({ state: "detached" });
+  await page.getByText("None.").nth(1).waitFor();
+  assert.deepEqual(await saved(), []);
 });

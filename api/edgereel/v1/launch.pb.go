@@ -620,7 +620,10 @@ func (x *LinkRoundResponse) GetExpiresAtMs() int64 {
 type GetLinkedRoundRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The next_cursor of the previous page.
-	Cursor        string `protobuf:"bytes,1,opt,name=cursor,proto3" json:"cursor,omitempty"`
+	Cursor string `protobuf:"bytes,1,opt,name=cursor,proto3" json:"cursor,omitempty"`
+	// As in LinkRoundRequest. A link's token has its own, and these are then ignored.
+	Round         string `protobuf:"bytes,2,opt,name=round,proto3" json:"round,omitempty"`
+	Language      string `protobuf:"bytes,3,opt,name=language,proto3" json:"language,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -662,6 +665,20 @@ func (x *GetLinkedRoundRequest) GetCursor() string {
 	return ""
 }
 
+func (x *GetLinkedRoundRequest) GetRound() string {
+	if x != nil {
+		return x.Round
+	}
+	return ""
+}
+
+func (x *GetLinkedRoundRequest) GetLanguage() string {
+	if x != nil {
+		return x.Language
+	}
+	return ""
+}
+
 // GetLinkedRoundResponse has only what the round's player was sent, and no balance or seed.
 type GetLinkedRoundResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -685,9 +702,18 @@ type GetLinkedRoundResponse struct {
 	Ending *RoundEnding `protobuf:"bytes,13,opt,name=ending,proto3" json:"ending,omitempty"`
 	// Empty on the last page.
 	NextCursor string `protobuf:"bytes,14,opt,name=next_cursor,json=nextCursor,proto3" json:"next_cursor,omitempty"`
-	// The link's language, and on the first page the operator's texts for it, as in GetRulesResponse.
+	// The language, and on a link's first page the operator's texts for it, as in GetRulesResponse.
 	Language      string   `protobuf:"bytes,15,opt,name=language,proto3" json:"language,omitempty"`
 	LanguageFiles []string `protobuf:"bytes,16,rep,name=language_files,json=languageFiles,proto3" json:"language_files,omitempty"`
+	// On the first page, the release's rules as in GetRulesResponse, and the game's name and actions
+	// as in Game. They are empty if the node cannot read the release.
+	RulesJson string    `protobuf:"bytes,17,opt,name=rules_json,json=rulesJson,proto3" json:"rules_json,omitempty"`
+	GameName  string    `protobuf:"bytes,18,opt,name=game_name,json=gameName,proto3" json:"game_name,omitempty"`
+	Actions   []*Action `protobuf:"bytes,19,rep,name=actions,proto3" json:"actions,omitempty"`
+	Operator  string    `protobuf:"bytes,20,opt,name=operator,proto3" json:"operator,omitempty"`
+	// Where the journal has the round's first step.
+	Shard         uint32 `protobuf:"varint,21,opt,name=shard,proto3" json:"shard,omitempty"`
+	FirstSeq      uint64 `protobuf:"varint,22,opt,name=first_seq,json=firstSeq,proto3" json:"first_seq,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -834,6 +860,48 @@ func (x *GetLinkedRoundResponse) GetLanguageFiles() []string {
 	return nil
 }
 
+func (x *GetLinkedRoundResponse) GetRulesJson() string {
+	if x != nil {
+		return x.RulesJson
+	}
+	return ""
+}
+
+func (x *GetLinkedRoundResponse) GetGameName() string {
+	if x != nil {
+		return x.GameName
+	}
+	return ""
+}
+
+func (x *GetLinkedRoundResponse) GetActions() []*Action {
+	if x != nil {
+		return x.Actions
+	}
+	return nil
+}
+
+func (x *GetLinkedRoundResponse) GetOperator() string {
+	if x != nil {
+		return x.Operator
+	}
+	return ""
+}
+
+func (x *GetLinkedRoundResponse) GetShard() uint32 {
+	if x != nil {
+		return x.Shard
+	}
+	return 0
+}
+
+func (x *GetLinkedRoundResponse) GetFirstSeq() uint64 {
+	if x != nil {
+		return x.FirstSeq
+	}
+	return 0
+}
+
 // LinkedStep has the fields of PlayResponse that show a step.
 type LinkedStep struct {
 	state            protoimpl.MessageState `protogen:"open.v1"`
@@ -849,7 +917,16 @@ type LinkedStep struct {
 	// What a free round has won beyond its grant's maximum win.
 	RoundCappedMinor int64 `protobuf:"varint,10,opt,name=round_capped_minor,json=roundCappedMinor,proto3" json:"round_capped_minor,omitempty"`
 	// Whether the game failed in this step.
-	Incident      bool `protobuf:"varint,11,opt,name=incident,proto3" json:"incident,omitempty"`
+	Incident bool `protobuf:"varint,11,opt,name=incident,proto3" json:"incident,omitempty"`
+	// What was requested, as in PlayRequest, and what the step offered next.
+	Action      uint32 `protobuf:"varint,12,opt,name=action,proto3" json:"action,omitempty"`
+	Choice      uint32 `protobuf:"varint,13,opt,name=choice,proto3" json:"choice,omitempty"`
+	NextActions uint32 `protobuf:"varint,14,opt,name=next_actions,json=nextActions,proto3" json:"next_actions,omitempty"`
+	// Whether staff or the sweep played the step, because the round was abandoned.
+	WithoutPlayer bool `protobuf:"varint,15,opt,name=without_player,json=withoutPlayer,proto3" json:"without_player,omitempty"`
+	// The name that players see for the jackpot's tier. It is the tier's id if the tier has ended.
+	TierName      string `protobuf:"bytes,16,opt,name=tier_name,json=tierName,proto3" json:"tier_name,omitempty"`
+	ShardSeq      uint64 `protobuf:"varint,17,opt,name=shard_seq,json=shardSeq,proto3" json:"shard_seq,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -961,12 +1038,56 @@ func (x *LinkedStep) GetIncident() bool {
 	return false
 }
 
+func (x *LinkedStep) GetAction() uint32 {
+	if x != nil {
+		return x.Action
+	}
+	return 0
+}
+
+func (x *LinkedStep) GetChoice() uint32 {
+	if x != nil {
+		return x.Choice
+	}
+	return 0
+}
+
+func (x *LinkedStep) GetNextActions() uint32 {
+	if x != nil {
+		return x.NextActions
+	}
+	return 0
+}
+
+func (x *LinkedStep) GetWithoutPlayer() bool {
+	if x != nil {
+		return x.WithoutPlayer
+	}
+	return false
+}
+
+func (x *LinkedStep) GetTierName() string {
+	if x != nil {
+		return x.TierName
+	}
+	return ""
+}
+
+func (x *LinkedStep) GetShardSeq() uint64 {
+	if x != nil {
+		return x.ShardSeq
+	}
+	return 0
+}
+
 type RoundEnding struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	TimeMs int64                  `protobuf:"varint,1,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
 	// As in PlayerRound.
-	PaidMinor     int64  `protobuf:"varint,2,opt,name=paid_minor,json=paidMinor,proto3" json:"paid_minor,omitempty"`
-	Resolution    string `protobuf:"bytes,3,opt,name=resolution,proto3" json:"resolution,omitempty"`
+	PaidMinor  int64  `protobuf:"varint,2,opt,name=paid_minor,json=paidMinor,proto3" json:"paid_minor,omitempty"`
+	Resolution string `protobuf:"bytes,3,opt,name=resolution,proto3" json:"resolution,omitempty"`
+	// As in StatementLine.
+	Delivery      string `protobuf:"bytes,4,opt,name=delivery,proto3" json:"delivery,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1022,11 +1143,18 @@ func (x *RoundEnding) GetResolution() string {
 	return ""
 }
 
+func (x *RoundEnding) GetDelivery() string {
+	if x != nil {
+		return x.Delivery
+	}
+	return ""
+}
+
 var File_edgereel_v1_launch_proto protoreflect.FileDescriptor
 
 const file_edgereel_v1_launch_proto_rawDesc = "" +
 	"\n" +
-	"\x18edgereel/v1/launch.proto\x12\vedgereel.v1\x1a\x19edgereel/v1/jackpot.proto\"\xaa\x02\n" +
+	"\x18edgereel/v1/launch.proto\x12\vedgereel.v1\x1a\x19edgereel/v1/jackpot.proto\x1a\x18edgereel/v1/player.proto\"\xaa\x02\n" +
 	"\rLaunchRequest\x12\x16\n" +
 	"\x06player\x18\x01 \x01(\tR\x06player\x12\x1a\n" +
 	"\bcurrency\x18\x02 \x01(\tR\bcurrency\x12\x12\n" +
@@ -1074,9 +1202,11 @@ const file_edgereel_v1_launch_proto_rawDesc = "" +
 	"\blanguage\x18\x02 \x01(\tR\blanguage\"I\n" +
 	"\x11LinkRoundResponse\x12\x10\n" +
 	"\x03url\x18\x01 \x01(\tR\x03url\x12\"\n" +
-	"\rexpires_at_ms\x18\x02 \x01(\x03R\vexpiresAtMs\"/\n" +
+	"\rexpires_at_ms\x18\x02 \x01(\x03R\vexpiresAtMs\"a\n" +
 	"\x15GetLinkedRoundRequest\x12\x16\n" +
-	"\x06cursor\x18\x01 \x01(\tR\x06cursor\"\x88\x04\n" +
+	"\x06cursor\x18\x01 \x01(\tR\x06cursor\x12\x14\n" +
+	"\x05round\x18\x02 \x01(\tR\x05round\x12\x1a\n" +
+	"\blanguage\x18\x03 \x01(\tR\blanguage\"\xc2\x05\n" +
 	"\x16GetLinkedRoundResponse\x12\x14\n" +
 	"\x05round\x18\x01 \x01(\tR\x05round\x12!\n" +
 	"\fcasino_round\x18\x02 \x01(\tR\vcasinoRound\x12\x12\n" +
@@ -1097,7 +1227,14 @@ const file_edgereel_v1_launch_proto_rawDesc = "" +
 	"\vnext_cursor\x18\x0e \x01(\tR\n" +
 	"nextCursor\x12\x1a\n" +
 	"\blanguage\x18\x0f \x01(\tR\blanguage\x12%\n" +
-	"\x0elanguage_files\x18\x10 \x03(\tR\rlanguageFiles\"\x9e\x03\n" +
+	"\x0elanguage_files\x18\x10 \x03(\tR\rlanguageFiles\x12\x1d\n" +
+	"\n" +
+	"rules_json\x18\x11 \x01(\tR\trulesJson\x12\x1b\n" +
+	"\tgame_name\x18\x12 \x01(\tR\bgameName\x12-\n" +
+	"\aactions\x18\x13 \x03(\v2\x13.edgereel.v1.ActionR\aactions\x12\x1a\n" +
+	"\boperator\x18\x14 \x01(\tR\boperator\x12\x14\n" +
+	"\x05shard\x18\x15 \x01(\rR\x05shard\x12\x1b\n" +
+	"\tfirst_seq\x18\x16 \x01(\x04R\bfirstSeq\"\xd2\x04\n" +
 	"\n" +
 	"LinkedStep\x12\x17\n" +
 	"\atime_ms\x18\x01 \x01(\x03R\x06timeMs\x12\"\n" +
@@ -1113,14 +1250,21 @@ const file_edgereel_v1_launch_proto_rawDesc = "" +
 	"\ajackpot\x18\t \x01(\v2\x19.edgereel.v1.JackpotPrizeR\ajackpot\x12,\n" +
 	"\x12round_capped_minor\x18\n" +
 	" \x01(\x03R\x10roundCappedMinor\x12\x1a\n" +
-	"\bincident\x18\v \x01(\bR\bincident\"e\n" +
+	"\bincident\x18\v \x01(\bR\bincident\x12\x16\n" +
+	"\x06action\x18\f \x01(\rR\x06action\x12\x16\n" +
+	"\x06choice\x18\r \x01(\rR\x06choice\x12!\n" +
+	"\fnext_actions\x18\x0e \x01(\rR\vnextActions\x12%\n" +
+	"\x0ewithout_player\x18\x0f \x01(\bR\rwithoutPlayer\x12\x1b\n" +
+	"\ttier_name\x18\x10 \x01(\tR\btierName\x12\x1b\n" +
+	"\tshard_seq\x18\x11 \x01(\x04R\bshardSeq\"\x81\x01\n" +
 	"\vRoundEnding\x12\x17\n" +
 	"\atime_ms\x18\x01 \x01(\x03R\x06timeMs\x12\x1d\n" +
 	"\n" +
 	"paid_minor\x18\x02 \x01(\x03R\tpaidMinor\x12\x1e\n" +
 	"\n" +
 	"resolution\x18\x03 \x01(\tR\n" +
-	"resolution2\xd5\x01\n" +
+	"resolution\x12\x1a\n" +
+	"\bdelivery\x18\x04 \x01(\tR\bdelivery2\xd5\x01\n" +
 	"\rLaunchService\x12A\n" +
 	"\x06Launch\x12\x1a.edgereel.v1.LaunchRequest\x1a\x1b.edgereel.v1.LaunchResponse\x12A\n" +
 	"\x06Redeem\x12\x1a.edgereel.v1.RedeemRequest\x1a\x1b.edgereel.v1.RedeemResponse\x12>\n" +
@@ -1156,29 +1300,31 @@ var file_edgereel_v1_launch_proto_goTypes = []any{
 	(*GetLinkedRoundResponse)(nil), // 10: edgereel.v1.GetLinkedRoundResponse
 	(*LinkedStep)(nil),             // 11: edgereel.v1.LinkedStep
 	(*RoundEnding)(nil),            // 12: edgereel.v1.RoundEnding
-	(*JackpotPrize)(nil),           // 13: edgereel.v1.JackpotPrize
+	(*Action)(nil),                 // 13: edgereel.v1.Action
+	(*JackpotPrize)(nil),           // 14: edgereel.v1.JackpotPrize
 }
 var file_edgereel_v1_launch_proto_depIdxs = []int32{
 	6,  // 0: edgereel.v1.RedeemResponse.access:type_name -> edgereel.v1.GameAccess
 	6,  // 1: edgereel.v1.RenewResponse.access:type_name -> edgereel.v1.GameAccess
 	11, // 2: edgereel.v1.GetLinkedRoundResponse.steps:type_name -> edgereel.v1.LinkedStep
 	12, // 3: edgereel.v1.GetLinkedRoundResponse.ending:type_name -> edgereel.v1.RoundEnding
-	13, // 4: edgereel.v1.LinkedStep.jackpot:type_name -> edgereel.v1.JackpotPrize
-	0,  // 5: edgereel.v1.LaunchService.Launch:input_type -> edgereel.v1.LaunchRequest
-	2,  // 6: edgereel.v1.LaunchService.Redeem:input_type -> edgereel.v1.RedeemRequest
-	4,  // 7: edgereel.v1.LaunchService.Renew:input_type -> edgereel.v1.RenewRequest
-	7,  // 8: edgereel.v1.RoundLinkService.LinkRound:input_type -> edgereel.v1.LinkRoundRequest
-	9,  // 9: edgereel.v1.RoundLinkService.GetLinkedRound:input_type -> edgereel.v1.GetLinkedRoundRequest
-	1,  // 10: edgereel.v1.LaunchService.Launch:output_type -> edgereel.v1.LaunchResponse
-	3,  // 11: edgereel.v1.LaunchService.Redeem:output_type -> edgereel.v1.RedeemResponse
-	5,  // 12: edgereel.v1.LaunchService.Renew:output_type -> edgereel.v1.RenewResponse
-	8,  // 13: edgereel.v1.RoundLinkService.LinkRound:output_type -> edgereel.v1.LinkRoundResponse
-	10, // 14: edgereel.v1.RoundLinkService.GetLinkedRound:output_type -> edgereel.v1.GetLinkedRoundResponse
-	10, // [10:15] is the sub-list for method output_type
-	5,  // [5:10] is the sub-list for method input_type
-	5,  // [5:5] is the sub-list for extension type_name
-	5,  // [5:5] is the sub-list for extension extendee
-	0,  // [0:5] is the sub-list for field type_name
+	13, // 4: edgereel.v1.GetLinkedRoundResponse.actions:type_name -> edgereel.v1.Action
+	14, // 5: edgereel.v1.LinkedStep.jackpot:type_name -> edgereel.v1.JackpotPrize
+	0,  // 6: edgereel.v1.LaunchService.Launch:input_type -> edgereel.v1.LaunchRequest
+	2,  // 7: edgereel.v1.LaunchService.Redeem:input_type -> edgereel.v1.RedeemRequest
+	4,  // 8: edgereel.v1.LaunchService.Renew:input_type -> edgereel.v1.RenewRequest
+	7,  // 9: edgereel.v1.RoundLinkService.LinkRound:input_type -> edgereel.v1.LinkRoundRequest
+	9,  // 10: edgereel.v1.RoundLinkService.GetLinkedRound:input_type -> edgereel.v1.GetLinkedRoundRequest
+	1,  // 11: edgereel.v1.LaunchService.Launch:output_type -> edgereel.v1.LaunchResponse
+	3,  // 12: edgereel.v1.LaunchService.Redeem:output_type -> edgereel.v1.RedeemResponse
+	5,  // 13: edgereel.v1.LaunchService.Renew:output_type -> edgereel.v1.RenewResponse
+	8,  // 14: edgereel.v1.RoundLinkService.LinkRound:output_type -> edgereel.v1.LinkRoundResponse
+	10, // 15: edgereel.v1.RoundLinkService.GetLinkedRound:output_type -> edgereel.v1.GetLinkedRoundResponse
+	11, // [11:16] is the sub-list for method output_type
+	6,  // [6:11] is the sub-list for method input_type
+	6,  // [6:6] is the sub-list for extension type_name
+	6,  // [6:6] is the sub-list for extension extendee
+	0,  // [0:6] is the sub-list for field type_name
 }
 
 func init() { file_edgereel_v1_launch_proto_init() }
@@ -1187,6 +1333,7 @@ func file_edgereel_v1_launch_proto_init() {
 		return
 	}
 	file_edgereel_v1_jackpot_proto_init()
+	file_edgereel_v1_player_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

@@ -543,10 +543,12 @@ type PlayerRound struct {
 	// It is part of paid_minor.
 	Jackpot *JackpotPrize `protobuf:"bytes,8,opt,name=jackpot,proto3" json:"jackpot,omitempty"`
 	// The round's first step, for LookUpStep, and its bet. They are not set if the round is partial.
-	Session       string `protobuf:"bytes,9,opt,name=session,proto3" json:"session,omitempty"`
-	FirstStep     uint64 `protobuf:"varint,10,opt,name=first_step,json=firstStep,proto3" json:"first_step,omitempty"`
-	Mode          string `protobuf:"bytes,11,opt,name=mode,proto3" json:"mode,omitempty"`
-	StakeMinor    int64  `protobuf:"varint,12,opt,name=stake_minor,json=stakeMinor,proto3" json:"stake_minor,omitempty"`
+	Session    string `protobuf:"bytes,9,opt,name=session,proto3" json:"session,omitempty"`
+	FirstStep  uint64 `protobuf:"varint,10,opt,name=first_step,json=firstStep,proto3" json:"first_step,omitempty"`
+	Mode       string `protobuf:"bytes,11,opt,name=mode,proto3" json:"mode,omitempty"`
+	StakeMinor int64  `protobuf:"varint,12,opt,name=stake_minor,json=stakeMinor,proto3" json:"stake_minor,omitempty"`
+	// As in StatementLine.
+	Delivery      string `protobuf:"bytes,13,opt,name=delivery,proto3" json:"delivery,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -663,6 +665,13 @@ func (x *PlayerRound) GetStakeMinor() int64 {
 		return x.StakeMinor
 	}
 	return 0
+}
+
+func (x *PlayerRound) GetDelivery() string {
+	if x != nil {
+		return x.Delivery
+	}
+	return ""
 }
 
 type ProveRoundRequest struct {
@@ -906,7 +915,7 @@ const file_edgereel_v1_lobby_proto_rawDesc = "" +
 	"\x18ListPlayerRoundsResponse\x120\n" +
 	"\x06rounds\x18\x01 \x03(\v2\x18.edgereel.v1.PlayerRoundR\x06rounds\x12\x1f\n" +
 	"\vnext_cursor\x18\x02 \x01(\tR\n" +
-	"nextCursor\"\xf2\x02\n" +
+	"nextCursor\"\x8e\x03\n" +
 	"\vPlayerRound\x12\x14\n" +
 	"\x05round\x18\x01 \x01(\tR\x05round\x12\x17\n" +
 	"\atime_ms\x18\x02 \x01(\x03R\x06timeMs\x12\x1d\n" +
@@ -926,7 +935,8 @@ const file_edgereel_v1_lobby_proto_rawDesc = "" +
 	" \x01(\x04R\tfirstStep\x12\x12\n" +
 	"\x04mode\x18\v \x01(\tR\x04mode\x12\x1f\n" +
 	"\vstake_minor\x18\f \x01(\x03R\n" +
-	"stakeMinor\"A\n" +
+	"stakeMinor\x12\x1a\n" +
+	"\bdelivery\x18\r \x01(\tR\bdelivery\"A\n" +
 	"\x11ProveRoundRequest\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x14\n" +
 	"\x05round\x18\x02 \x01(\tR\x05round\"3\n" +

@@ -504,6 +504,96 @@ func (x *FindPlayerRequest) GetUnite() *PlayerOrder {
 	return nil
 }
 
+// FindOwnerRequest searches a shard's part of the player directory for the player of a wallet.
+type FindOwnerRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	WalletId      []byte                 `protobuf:"bytes,1,opt,name=wallet_id,json=walletId,proto3" json:"wallet_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FindOwnerRequest) Reset() {
+	*x = FindOwnerRequest{}
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FindOwnerRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FindOwnerRequest) ProtoMessage() {}
+
+func (x *FindOwnerRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FindOwnerRequest.ProtoReflect.Descriptor instead.
+func (*FindOwnerRequest) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *FindOwnerRequest) GetWalletId() []byte {
+	if x != nil {
+		return x.WalletId
+	}
+	return nil
+}
+
+type FindOwnerResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Empty if the shard has no such entry.
+	Player        string `protobuf:"bytes,1,opt,name=player,proto3" json:"player,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FindOwnerResponse) Reset() {
+	*x = FindOwnerResponse{}
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FindOwnerResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FindOwnerResponse) ProtoMessage() {}
+
+func (x *FindOwnerResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FindOwnerResponse.ProtoReflect.Descriptor instead.
+func (*FindOwnerResponse) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *FindOwnerResponse) GetPlayer() string {
+	if x != nil {
+		return x.Player
+	}
+	return ""
+}
+
 type FindPlayerResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Parallel lists of wallet IDs and their currencies.
@@ -525,7 +615,7 @@ type FindPlayerResponse struct {
 
 func (x *FindPlayerResponse) Reset() {
 	*x = FindPlayerResponse{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[7]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -537,7 +627,7 @@ func (x *FindPlayerResponse) String() string {
 func (*FindPlayerResponse) ProtoMessage() {}
 
 func (x *FindPlayerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[7]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -550,7 +640,7 @@ func (x *FindPlayerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindPlayerResponse.ProtoReflect.Descriptor instead.
 func (*FindPlayerResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{7}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *FindPlayerResponse) GetWallets() []string {
@@ -614,7 +704,7 @@ type FindPlayersRequest struct {
 
 func (x *FindPlayersRequest) Reset() {
 	*x = FindPlayersRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[8]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -626,7 +716,7 @@ func (x *FindPlayersRequest) String() string {
 func (*FindPlayersRequest) ProtoMessage() {}
 
 func (x *FindPlayersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[8]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -639,7 +729,7 @@ func (x *FindPlayersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindPlayersRequest.ProtoReflect.Descriptor instead.
 func (*FindPlayersRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{8}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *FindPlayersRequest) GetItems() []*FindPlayersRequest_Item {
@@ -667,7 +757,7 @@ type FindPlayersResponse struct {
 
 func (x *FindPlayersResponse) Reset() {
 	*x = FindPlayersResponse{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[9]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -679,7 +769,7 @@ func (x *FindPlayersResponse) String() string {
 func (*FindPlayersResponse) ProtoMessage() {}
 
 func (x *FindPlayersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[9]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -692,7 +782,7 @@ func (x *FindPlayersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindPlayersResponse.ProtoReflect.Descriptor instead.
 func (*FindPlayersResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{9}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *FindPlayersResponse) GetResults() map[uint32]*FindPlayerResponse {
@@ -727,7 +817,7 @@ type PlayerOrder struct {
 
 func (x *PlayerOrder) Reset() {
 	*x = PlayerOrder{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[10]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -739,7 +829,7 @@ func (x *PlayerOrder) String() string {
 func (*PlayerOrder) ProtoMessage() {}
 
 func (x *PlayerOrder) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[10]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -752,7 +842,7 @@ func (x *PlayerOrder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlayerOrder.ProtoReflect.Descriptor instead.
 func (*PlayerOrder) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{10}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *PlayerOrder) GetKey() string {
@@ -837,7 +927,7 @@ type BlockChange struct {
 
 func (x *BlockChange) Reset() {
 	*x = BlockChange{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[11]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -849,7 +939,7 @@ func (x *BlockChange) String() string {
 func (*BlockChange) ProtoMessage() {}
 
 func (x *BlockChange) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[11]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -862,7 +952,7 @@ func (x *BlockChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlockChange.ProtoReflect.Descriptor instead.
 func (*BlockChange) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{11}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *BlockChange) GetBlockId() string {
@@ -898,7 +988,7 @@ type BlockRecords struct {
 
 func (x *BlockRecords) Reset() {
 	*x = BlockRecords{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[12]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -910,7 +1000,7 @@ func (x *BlockRecords) String() string {
 func (*BlockRecords) ProtoMessage() {}
 
 func (x *BlockRecords) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[12]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -923,7 +1013,7 @@ func (x *BlockRecords) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlockRecords.ProtoReflect.Descriptor instead.
 func (*BlockRecords) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{12}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *BlockRecords) GetRecords() []*BlockRecord {
@@ -951,7 +1041,7 @@ type BlockWalletRequest struct {
 
 func (x *BlockWalletRequest) Reset() {
 	*x = BlockWalletRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[13]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -963,7 +1053,7 @@ func (x *BlockWalletRequest) String() string {
 func (*BlockWalletRequest) ProtoMessage() {}
 
 func (x *BlockWalletRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[13]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -976,7 +1066,7 @@ func (x *BlockWalletRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlockWalletRequest.ProtoReflect.Descriptor instead.
 func (*BlockWalletRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{13}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *BlockWalletRequest) GetWallet() string {
@@ -1008,7 +1098,7 @@ type BlockWalletResponse struct {
 
 func (x *BlockWalletResponse) Reset() {
 	*x = BlockWalletResponse{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[14]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1020,7 +1110,7 @@ func (x *BlockWalletResponse) String() string {
 func (*BlockWalletResponse) ProtoMessage() {}
 
 func (x *BlockWalletResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[14]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1033,7 +1123,7 @@ func (x *BlockWalletResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlockWalletResponse.ProtoReflect.Descriptor instead.
 func (*BlockWalletResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{14}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *BlockWalletResponse) GetWallet() *Wallet {
@@ -1087,7 +1177,7 @@ type CheckLaunchRequest struct {
 
 func (x *CheckLaunchRequest) Reset() {
 	*x = CheckLaunchRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[15]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1099,7 +1189,7 @@ func (x *CheckLaunchRequest) String() string {
 func (*CheckLaunchRequest) ProtoMessage() {}
 
 func (x *CheckLaunchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[15]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1112,7 +1202,7 @@ func (x *CheckLaunchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckLaunchRequest.ProtoReflect.Descriptor instead.
 func (*CheckLaunchRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{15}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *CheckLaunchRequest) GetWallet() string {
@@ -1163,7 +1253,7 @@ type CheckLaunchResponse struct {
 
 func (x *CheckLaunchResponse) Reset() {
 	*x = CheckLaunchResponse{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[16]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1175,7 +1265,7 @@ func (x *CheckLaunchResponse) String() string {
 func (*CheckLaunchResponse) ProtoMessage() {}
 
 func (x *CheckLaunchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[16]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1188,7 +1278,7 @@ func (x *CheckLaunchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckLaunchResponse.ProtoReflect.Descriptor instead.
 func (*CheckLaunchResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{16}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *CheckLaunchResponse) GetModuleDigest() string {
@@ -1242,7 +1332,7 @@ type Principal struct {
 
 func (x *Principal) Reset() {
 	*x = Principal{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[17]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1254,7 +1344,7 @@ func (x *Principal) String() string {
 func (*Principal) ProtoMessage() {}
 
 func (x *Principal) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[17]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1267,7 +1357,7 @@ func (x *Principal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Principal.ProtoReflect.Descriptor instead.
 func (*Principal) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{17}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Principal) GetOperator() string {
@@ -1345,7 +1435,7 @@ type ForwardedReply struct {
 
 func (x *ForwardedReply) Reset() {
 	*x = ForwardedReply{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[18]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1357,7 +1447,7 @@ func (x *ForwardedReply) String() string {
 func (*ForwardedReply) ProtoMessage() {}
 
 func (x *ForwardedReply) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[18]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1370,7 +1460,7 @@ func (x *ForwardedReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardedReply.ProtoReflect.Descriptor instead.
 func (*ForwardedReply) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{18}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ForwardedReply) GetVersion() uint32 {
@@ -1408,7 +1498,7 @@ type ForwardedError struct {
 
 func (x *ForwardedError) Reset() {
 	*x = ForwardedError{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[19]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1420,7 +1510,7 @@ func (x *ForwardedError) String() string {
 func (*ForwardedError) ProtoMessage() {}
 
 func (x *ForwardedError) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[19]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1433,7 +1523,7 @@ func (x *ForwardedError) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardedError.ProtoReflect.Descriptor instead.
 func (*ForwardedError) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{19}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ForwardedError) GetStatus() string {
@@ -1474,7 +1564,7 @@ type ClockRequest struct {
 
 func (x *ClockRequest) Reset() {
 	*x = ClockRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[20]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1486,7 +1576,7 @@ func (x *ClockRequest) String() string {
 func (*ClockRequest) ProtoMessage() {}
 
 func (x *ClockRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[20]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1499,7 +1589,7 @@ func (x *ClockRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClockRequest.ProtoReflect.Descriptor instead.
 func (*ClockRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{20}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ClockRequest) GetVersion() uint32 {
@@ -1527,7 +1617,7 @@ type ClockReply struct {
 
 func (x *ClockReply) Reset() {
 	*x = ClockReply{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[21]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1539,7 +1629,7 @@ func (x *ClockReply) String() string {
 func (*ClockReply) ProtoMessage() {}
 
 func (x *ClockReply) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[21]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1552,7 +1642,7 @@ func (x *ClockReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClockReply.ProtoReflect.Descriptor instead.
 func (*ClockReply) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{21}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ClockReply) GetVersion() uint32 {
@@ -1622,7 +1712,7 @@ type MarkRequest struct {
 
 func (x *MarkRequest) Reset() {
 	*x = MarkRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[22]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1634,7 +1724,7 @@ func (x *MarkRequest) String() string {
 func (*MarkRequest) ProtoMessage() {}
 
 func (x *MarkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[22]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1647,7 +1737,7 @@ func (x *MarkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MarkRequest.ProtoReflect.Descriptor instead.
 func (*MarkRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{22}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *MarkRequest) GetVersion() uint32 {
@@ -1739,7 +1829,7 @@ type MarkReply struct {
 
 func (x *MarkReply) Reset() {
 	*x = MarkReply{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[23]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1751,7 +1841,7 @@ func (x *MarkReply) String() string {
 func (*MarkReply) ProtoMessage() {}
 
 func (x *MarkReply) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[23]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1764,7 +1854,7 @@ func (x *MarkReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MarkReply.ProtoReflect.Descriptor instead.
 func (*MarkReply) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{23}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *MarkReply) GetVersion() uint32 {
@@ -1856,7 +1946,7 @@ type MemberMark struct {
 
 func (x *MemberMark) Reset() {
 	*x = MemberMark{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[24]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1868,7 +1958,7 @@ func (x *MemberMark) String() string {
 func (*MemberMark) ProtoMessage() {}
 
 func (x *MemberMark) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[24]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1881,7 +1971,7 @@ func (x *MemberMark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberMark.ProtoReflect.Descriptor instead.
 func (*MemberMark) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{24}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *MemberMark) GetNode() string {
@@ -1958,7 +2048,7 @@ type HasRequest struct {
 
 func (x *HasRequest) Reset() {
 	*x = HasRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[25]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1970,7 +2060,7 @@ func (x *HasRequest) String() string {
 func (*HasRequest) ProtoMessage() {}
 
 func (x *HasRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[25]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1983,7 +2073,7 @@ func (x *HasRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HasRequest.ProtoReflect.Descriptor instead.
 func (*HasRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{25}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *HasRequest) GetVersion() uint32 {
@@ -2038,7 +2128,7 @@ type HasReply struct {
 
 func (x *HasReply) Reset() {
 	*x = HasReply{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[26]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2050,7 +2140,7 @@ func (x *HasReply) String() string {
 func (*HasReply) ProtoMessage() {}
 
 func (x *HasReply) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[26]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2063,7 +2153,7 @@ func (x *HasReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HasReply.ProtoReflect.Descriptor instead.
 func (*HasReply) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{26}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *HasReply) GetVersion() uint32 {
@@ -2094,7 +2184,7 @@ type SegmentRequest struct {
 
 func (x *SegmentRequest) Reset() {
 	*x = SegmentRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[27]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2106,7 +2196,7 @@ func (x *SegmentRequest) String() string {
 func (*SegmentRequest) ProtoMessage() {}
 
 func (x *SegmentRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[27]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2119,7 +2209,7 @@ func (x *SegmentRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SegmentRequest.ProtoReflect.Descriptor instead.
 func (*SegmentRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{27}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *SegmentRequest) GetVersion() uint32 {
@@ -2168,7 +2258,7 @@ type SegmentReply struct {
 
 func (x *SegmentReply) Reset() {
 	*x = SegmentReply{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[28]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2180,7 +2270,7 @@ func (x *SegmentReply) String() string {
 func (*SegmentReply) ProtoMessage() {}
 
 func (x *SegmentReply) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[28]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2193,7 +2283,7 @@ func (x *SegmentReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SegmentReply.ProtoReflect.Descriptor instead.
 func (*SegmentReply) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{28}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *SegmentReply) GetVersion() uint32 {
@@ -2229,7 +2319,7 @@ type RegistryCommand struct {
 
 func (x *RegistryCommand) Reset() {
 	*x = RegistryCommand{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[29]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2241,7 +2331,7 @@ func (x *RegistryCommand) String() string {
 func (*RegistryCommand) ProtoMessage() {}
 
 func (x *RegistryCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[29]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2254,7 +2344,7 @@ func (x *RegistryCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegistryCommand.ProtoReflect.Descriptor instead.
 func (*RegistryCommand) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{29}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *RegistryCommand) GetVersion() uint32 {
@@ -2287,7 +2377,7 @@ type RegistryReply struct {
 
 func (x *RegistryReply) Reset() {
 	*x = RegistryReply{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[30]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2299,7 +2389,7 @@ func (x *RegistryReply) String() string {
 func (*RegistryReply) ProtoMessage() {}
 
 func (x *RegistryReply) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[30]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2312,7 +2402,7 @@ func (x *RegistryReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegistryReply.ProtoReflect.Descriptor instead.
 func (*RegistryReply) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{30}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *RegistryReply) GetVersion() uint32 {
@@ -2374,7 +2464,7 @@ type RegistryStateRequest struct {
 
 func (x *RegistryStateRequest) Reset() {
 	*x = RegistryStateRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[31]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2386,7 +2476,7 @@ func (x *RegistryStateRequest) String() string {
 func (*RegistryStateRequest) ProtoMessage() {}
 
 func (x *RegistryStateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[31]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2399,7 +2489,7 @@ func (x *RegistryStateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegistryStateRequest.ProtoReflect.Descriptor instead.
 func (*RegistryStateRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{31}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *RegistryStateRequest) GetVersion() uint32 {
@@ -2442,7 +2532,7 @@ type RegistryStateReply struct {
 
 func (x *RegistryStateReply) Reset() {
 	*x = RegistryStateReply{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[32]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2454,7 +2544,7 @@ func (x *RegistryStateReply) String() string {
 func (*RegistryStateReply) ProtoMessage() {}
 
 func (x *RegistryStateReply) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[32]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2467,7 +2557,7 @@ func (x *RegistryStateReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegistryStateReply.ProtoReflect.Descriptor instead.
 func (*RegistryStateReply) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{32}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *RegistryStateReply) GetVersion() uint32 {
@@ -2505,7 +2595,7 @@ type TalliesRequest struct {
 
 func (x *TalliesRequest) Reset() {
 	*x = TalliesRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[33]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2517,7 +2607,7 @@ func (x *TalliesRequest) String() string {
 func (*TalliesRequest) ProtoMessage() {}
 
 func (x *TalliesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[33]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2530,7 +2620,7 @@ func (x *TalliesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TalliesRequest.ProtoReflect.Descriptor instead.
 func (*TalliesRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{33}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *TalliesRequest) GetVersion() uint32 {
@@ -2568,7 +2658,7 @@ type TalliesReply struct {
 
 func (x *TalliesReply) Reset() {
 	*x = TalliesReply{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[34]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2580,7 +2670,7 @@ func (x *TalliesReply) String() string {
 func (*TalliesReply) ProtoMessage() {}
 
 func (x *TalliesReply) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[34]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2593,7 +2683,7 @@ func (x *TalliesReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TalliesReply.ProtoReflect.Descriptor instead.
 func (*TalliesReply) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{34}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *TalliesReply) GetVersion() uint32 {
@@ -2649,7 +2739,7 @@ type ShardTallies struct {
 
 func (x *ShardTallies) Reset() {
 	*x = ShardTallies{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[35]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2661,7 +2751,7 @@ func (x *ShardTallies) String() string {
 func (*ShardTallies) ProtoMessage() {}
 
 func (x *ShardTallies) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[35]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2674,7 +2764,7 @@ func (x *ShardTallies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShardTallies.ProtoReflect.Descriptor instead.
 func (*ShardTallies) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{35}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ShardTallies) GetShard() uint32 {
@@ -2742,7 +2832,7 @@ type BucketTally struct {
 
 func (x *BucketTally) Reset() {
 	*x = BucketTally{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[36]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2754,7 +2844,7 @@ func (x *BucketTally) String() string {
 func (*BucketTally) ProtoMessage() {}
 
 func (x *BucketTally) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[36]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2767,7 +2857,7 @@ func (x *BucketTally) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BucketTally.ProtoReflect.Descriptor instead.
 func (*BucketTally) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{36}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *BucketTally) GetModuleDigest() string {
@@ -2824,7 +2914,7 @@ type EvaluationTimes struct {
 
 func (x *EvaluationTimes) Reset() {
 	*x = EvaluationTimes{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[37]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2836,7 +2926,7 @@ func (x *EvaluationTimes) String() string {
 func (*EvaluationTimes) ProtoMessage() {}
 
 func (x *EvaluationTimes) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[37]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2849,7 +2939,7 @@ func (x *EvaluationTimes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EvaluationTimes.ProtoReflect.Descriptor instead.
 func (*EvaluationTimes) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{37}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *EvaluationTimes) GetModuleDigest() string {
@@ -2892,7 +2982,7 @@ type SyncOperatorRequest struct {
 
 func (x *SyncOperatorRequest) Reset() {
 	*x = SyncOperatorRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[38]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2904,7 +2994,7 @@ func (x *SyncOperatorRequest) String() string {
 func (*SyncOperatorRequest) ProtoMessage() {}
 
 func (x *SyncOperatorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[38]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2917,7 +3007,7 @@ func (x *SyncOperatorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncOperatorRequest.ProtoReflect.Descriptor instead.
 func (*SyncOperatorRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{38}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *SyncOperatorRequest) GetOperator() string {
@@ -2945,7 +3035,7 @@ type SyncOperatorResponse struct {
 
 func (x *SyncOperatorResponse) Reset() {
 	*x = SyncOperatorResponse{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[39]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2957,7 +3047,7 @@ func (x *SyncOperatorResponse) String() string {
 func (*SyncOperatorResponse) ProtoMessage() {}
 
 func (x *SyncOperatorResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[39]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2970,7 +3060,7 @@ func (x *SyncOperatorResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncOperatorResponse.ProtoReflect.Descriptor instead.
 func (*SyncOperatorResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{39}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *SyncOperatorResponse) GetProfile() []byte {
@@ -3000,7 +3090,7 @@ type ReadDirectoryRequest struct {
 
 func (x *ReadDirectoryRequest) Reset() {
 	*x = ReadDirectoryRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[40]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3012,7 +3102,7 @@ func (x *ReadDirectoryRequest) String() string {
 func (*ReadDirectoryRequest) ProtoMessage() {}
 
 func (x *ReadDirectoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[40]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3025,7 +3115,7 @@ func (x *ReadDirectoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadDirectoryRequest.ProtoReflect.Descriptor instead.
 func (*ReadDirectoryRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{40}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ReadDirectoryRequest) GetLookups() [][]byte {
@@ -3054,7 +3144,7 @@ type ReadDirectoryResponse struct {
 
 func (x *ReadDirectoryResponse) Reset() {
 	*x = ReadDirectoryResponse{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[41]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3066,7 +3156,7 @@ func (x *ReadDirectoryResponse) String() string {
 func (*ReadDirectoryResponse) ProtoMessage() {}
 
 func (x *ReadDirectoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[41]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3079,7 +3169,7 @@ func (x *ReadDirectoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadDirectoryResponse.ProtoReflect.Descriptor instead.
 func (*ReadDirectoryResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{41}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *ReadDirectoryResponse) GetWallets() []string {
@@ -3114,7 +3204,7 @@ type LinkWalletsRequest struct {
 
 func (x *LinkWalletsRequest) Reset() {
 	*x = LinkWalletsRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[42]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3126,7 +3216,7 @@ func (x *LinkWalletsRequest) String() string {
 func (*LinkWalletsRequest) ProtoMessage() {}
 
 func (x *LinkWalletsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[42]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3139,7 +3229,7 @@ func (x *LinkWalletsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkWalletsRequest.ProtoReflect.Descriptor instead.
 func (*LinkWalletsRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{42}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *LinkWalletsRequest) GetWallet() string {
@@ -3164,7 +3254,7 @@ type LinkWalletsResponse struct {
 
 func (x *LinkWalletsResponse) Reset() {
 	*x = LinkWalletsResponse{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[43]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3176,7 +3266,7 @@ func (x *LinkWalletsResponse) String() string {
 func (*LinkWalletsResponse) ProtoMessage() {}
 
 func (x *LinkWalletsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[43]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3189,7 +3279,7 @@ func (x *LinkWalletsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkWalletsResponse.ProtoReflect.Descriptor instead.
 func (*LinkWalletsResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{43}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{45}
 }
 
 // ExchangeLimitsRequest gives a wallet the state of a sibling, and asks for its own.
@@ -3204,7 +3294,7 @@ type ExchangeLimitsRequest struct {
 
 func (x *ExchangeLimitsRequest) Reset() {
 	*x = ExchangeLimitsRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[44]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3216,7 +3306,7 @@ func (x *ExchangeLimitsRequest) String() string {
 func (*ExchangeLimitsRequest) ProtoMessage() {}
 
 func (x *ExchangeLimitsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[44]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3229,7 +3319,7 @@ func (x *ExchangeLimitsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExchangeLimitsRequest.ProtoReflect.Descriptor instead.
 func (*ExchangeLimitsRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{44}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *ExchangeLimitsRequest) GetWallet() string {
@@ -3255,7 +3345,7 @@ type ExchangeLimitsResponse struct {
 
 func (x *ExchangeLimitsResponse) Reset() {
 	*x = ExchangeLimitsResponse{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[45]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3267,7 +3357,7 @@ func (x *ExchangeLimitsResponse) String() string {
 func (*ExchangeLimitsResponse) ProtoMessage() {}
 
 func (x *ExchangeLimitsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[45]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3280,7 +3370,7 @@ func (x *ExchangeLimitsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExchangeLimitsResponse.ProtoReflect.Descriptor instead.
 func (*ExchangeLimitsResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{45}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ExchangeLimitsResponse) GetLimits() []byte {
@@ -3302,7 +3392,7 @@ type SignOutWalletRequest struct {
 
 func (x *SignOutWalletRequest) Reset() {
 	*x = SignOutWalletRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[46]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3314,7 +3404,7 @@ func (x *SignOutWalletRequest) String() string {
 func (*SignOutWalletRequest) ProtoMessage() {}
 
 func (x *SignOutWalletRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[46]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3327,7 +3417,7 @@ func (x *SignOutWalletRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignOutWalletRequest.ProtoReflect.Descriptor instead.
 func (*SignOutWalletRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{46}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *SignOutWalletRequest) GetWallet() string {
@@ -3364,7 +3454,7 @@ type CloseWalletRequest struct {
 
 func (x *CloseWalletRequest) Reset() {
 	*x = CloseWalletRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[47]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3376,7 +3466,7 @@ func (x *CloseWalletRequest) String() string {
 func (*CloseWalletRequest) ProtoMessage() {}
 
 func (x *CloseWalletRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[47]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3389,7 +3479,7 @@ func (x *CloseWalletRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloseWalletRequest.ProtoReflect.Descriptor instead.
 func (*CloseWalletRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{47}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *CloseWalletRequest) GetWallet() string {
@@ -3421,7 +3511,7 @@ type CloseWalletResponse struct {
 
 func (x *CloseWalletResponse) Reset() {
 	*x = CloseWalletResponse{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[48]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3433,7 +3523,7 @@ func (x *CloseWalletResponse) String() string {
 func (*CloseWalletResponse) ProtoMessage() {}
 
 func (x *CloseWalletResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[48]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3446,7 +3536,7 @@ func (x *CloseWalletResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloseWalletResponse.ProtoReflect.Descriptor instead.
 func (*CloseWalletResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{48}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{50}
 }
 
 // EraseReasonsRequest deletes the reasons of a player's blocks in the shard that numbers them.
@@ -3460,7 +3550,7 @@ type EraseReasonsRequest struct {
 
 func (x *EraseReasonsRequest) Reset() {
 	*x = EraseReasonsRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[49]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3472,7 +3562,7 @@ func (x *EraseReasonsRequest) String() string {
 func (*EraseReasonsRequest) ProtoMessage() {}
 
 func (x *EraseReasonsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[49]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3485,7 +3575,7 @@ func (x *EraseReasonsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseReasonsRequest.ProtoReflect.Descriptor instead.
 func (*EraseReasonsRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{49}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *EraseReasonsRequest) GetErasure() *ErasePlayerRequest {
@@ -3507,7 +3597,7 @@ type UnlinkWalletRequest struct {
 
 func (x *UnlinkWalletRequest) Reset() {
 	*x = UnlinkWalletRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[50]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3519,7 +3609,7 @@ func (x *UnlinkWalletRequest) String() string {
 func (*UnlinkWalletRequest) ProtoMessage() {}
 
 func (x *UnlinkWalletRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[50]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3532,7 +3622,7 @@ func (x *UnlinkWalletRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnlinkWalletRequest.ProtoReflect.Descriptor instead.
 func (*UnlinkWalletRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{50}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *UnlinkWalletRequest) GetWallet() string {
@@ -3564,7 +3654,7 @@ type UnlinkWalletResponse struct {
 
 func (x *UnlinkWalletResponse) Reset() {
 	*x = UnlinkWalletResponse{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[51]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3576,7 +3666,7 @@ func (x *UnlinkWalletResponse) String() string {
 func (*UnlinkWalletResponse) ProtoMessage() {}
 
 func (x *UnlinkWalletResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[51]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3589,7 +3679,7 @@ func (x *UnlinkWalletResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnlinkWalletResponse.ProtoReflect.Descriptor instead.
 func (*UnlinkWalletResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{51}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{53}
 }
 
 // SetCasinoTokenRequest stores the player id and the token with which a seamless wallet's
@@ -3607,7 +3697,7 @@ type SetCasinoTokenRequest struct {
 
 func (x *SetCasinoTokenRequest) Reset() {
 	*x = SetCasinoTokenRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[52]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3619,7 +3709,7 @@ func (x *SetCasinoTokenRequest) String() string {
 func (*SetCasinoTokenRequest) ProtoMessage() {}
 
 func (x *SetCasinoTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[52]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3632,7 +3722,7 @@ func (x *SetCasinoTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetCasinoTokenRequest.ProtoReflect.Descriptor instead.
 func (*SetCasinoTokenRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{52}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *SetCasinoTokenRequest) GetWallet() string {
@@ -3674,7 +3764,7 @@ type SetCasinoTokenResponse struct {
 
 func (x *SetCasinoTokenResponse) Reset() {
 	*x = SetCasinoTokenResponse{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[53]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3686,7 +3776,7 @@ func (x *SetCasinoTokenResponse) String() string {
 func (*SetCasinoTokenResponse) ProtoMessage() {}
 
 func (x *SetCasinoTokenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[53]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3699,7 +3789,7 @@ func (x *SetCasinoTokenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetCasinoTokenResponse.ProtoReflect.Descriptor instead.
 func (*SetCasinoTokenResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{53}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *SetCasinoTokenResponse) GetSealedToken() []byte {
@@ -3722,7 +3812,7 @@ type FindPlayersRequest_Item struct {
 
 func (x *FindPlayersRequest_Item) Reset() {
 	*x = FindPlayersRequest_Item{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[54]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3734,7 +3824,7 @@ func (x *FindPlayersRequest_Item) String() string {
 func (*FindPlayersRequest_Item) ProtoMessage() {}
 
 func (x *FindPlayersRequest_Item) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[54]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3747,7 +3837,7 @@ func (x *FindPlayersRequest_Item) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindPlayersRequest_Item.ProtoReflect.Descriptor instead.
 func (*FindPlayersRequest_Item) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{8, 0}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{10, 0}
 }
 
 func (x *FindPlayersRequest_Item) GetPlayer() string {
@@ -3808,7 +3898,11 @@ const file_edgereel_v1_mesh_proto_rawDesc = "" +
 	"\x11FindPlayerRequest\x12\x16\n" +
 	"\x06player\x18\x01 \x01(\tR\x06player\x12.\n" +
 	"\x05order\x18\x02 \x01(\v2\x18.edgereel.v1.PlayerOrderR\x05order\x12.\n" +
-	"\x05unite\x18\x03 \x01(\v2\x18.edgereel.v1.PlayerOrderR\x05unite\"\x81\x02\n" +
+	"\x05unite\x18\x03 \x01(\v2\x18.edgereel.v1.PlayerOrderR\x05unite\"/\n" +
+	"\x10FindOwnerRequest\x12\x1b\n" +
+	"\twallet_id\x18\x01 \x01(\fR\bwalletId\"+\n" +
+	"\x11FindOwnerResponse\x12\x16\n" +
+	"\x06player\x18\x01 \x01(\tR\x06player\"\x81\x02\n" +
 	"\x12FindPlayerResponse\x12\x18\n" +
 	"\awallets\x18\x01 \x03(\tR\awallets\x12\x1e\n" +
 	"\n" +
@@ -4064,7 +4158,7 @@ func file_edgereel_v1_mesh_proto_rawDescGZIP() []byte {
 	return file_edgereel_v1_mesh_proto_rawDescData
 }
 
-var file_edgereel_v1_mesh_proto_msgTypes = make([]protoimpl.MessageInfo, 56)
+var file_edgereel_v1_mesh_proto_msgTypes = make([]protoimpl.MessageInfo, 58)
 var file_edgereel_v1_mesh_proto_goTypes = []any{
 	(*Forwarded)(nil),               // 0: edgereel.v1.Forwarded
 	(*Credentials)(nil),             // 1: edgereel.v1.Credentials
@@ -4073,95 +4167,97 @@ var file_edgereel_v1_mesh_proto_goTypes = []any{
 	(*ClaimResponse)(nil),           // 4: edgereel.v1.ClaimResponse
 	(*OpenClaimedRequest)(nil),      // 5: edgereel.v1.OpenClaimedRequest
 	(*FindPlayerRequest)(nil),       // 6: edgereel.v1.FindPlayerRequest
-	(*FindPlayerResponse)(nil),      // 7: edgereel.v1.FindPlayerResponse
-	(*FindPlayersRequest)(nil),      // 8: edgereel.v1.FindPlayersRequest
-	(*FindPlayersResponse)(nil),     // 9: edgereel.v1.FindPlayersResponse
-	(*PlayerOrder)(nil),             // 10: edgereel.v1.PlayerOrder
-	(*BlockChange)(nil),             // 11: edgereel.v1.BlockChange
-	(*BlockRecords)(nil),            // 12: edgereel.v1.BlockRecords
-	(*BlockWalletRequest)(nil),      // 13: edgereel.v1.BlockWalletRequest
-	(*BlockWalletResponse)(nil),     // 14: edgereel.v1.BlockWalletResponse
-	(*CheckLaunchRequest)(nil),      // 15: edgereel.v1.CheckLaunchRequest
-	(*CheckLaunchResponse)(nil),     // 16: edgereel.v1.CheckLaunchResponse
-	(*Principal)(nil),               // 17: edgereel.v1.Principal
-	(*ForwardedReply)(nil),          // 18: edgereel.v1.ForwardedReply
-	(*ForwardedError)(nil),          // 19: edgereel.v1.ForwardedError
-	(*ClockRequest)(nil),            // 20: edgereel.v1.ClockRequest
-	(*ClockReply)(nil),              // 21: edgereel.v1.ClockReply
-	(*MarkRequest)(nil),             // 22: edgereel.v1.MarkRequest
-	(*MarkReply)(nil),               // 23: edgereel.v1.MarkReply
-	(*MemberMark)(nil),              // 24: edgereel.v1.MemberMark
-	(*HasRequest)(nil),              // 25: edgereel.v1.HasRequest
-	(*HasReply)(nil),                // 26: edgereel.v1.HasReply
-	(*SegmentRequest)(nil),          // 27: edgereel.v1.SegmentRequest
-	(*SegmentReply)(nil),            // 28: edgereel.v1.SegmentReply
-	(*RegistryCommand)(nil),         // 29: edgereel.v1.RegistryCommand
-	(*RegistryReply)(nil),           // 30: edgereel.v1.RegistryReply
-	(*RegistryStateRequest)(nil),    // 31: edgereel.v1.RegistryStateRequest
-	(*RegistryStateReply)(nil),      // 32: edgereel.v1.RegistryStateReply
-	(*TalliesRequest)(nil),          // 33: edgereel.v1.TalliesRequest
-	(*TalliesReply)(nil),            // 34: edgereel.v1.TalliesReply
-	(*ShardTallies)(nil),            // 35: edgereel.v1.ShardTallies
-	(*BucketTally)(nil),             // 36: edgereel.v1.BucketTally
-	(*EvaluationTimes)(nil),         // 37: edgereel.v1.EvaluationTimes
-	(*SyncOperatorRequest)(nil),     // 38: edgereel.v1.SyncOperatorRequest
-	(*SyncOperatorResponse)(nil),    // 39: edgereel.v1.SyncOperatorResponse
-	(*ReadDirectoryRequest)(nil),    // 40: edgereel.v1.ReadDirectoryRequest
-	(*ReadDirectoryResponse)(nil),   // 41: edgereel.v1.ReadDirectoryResponse
-	(*LinkWalletsRequest)(nil),      // 42: edgereel.v1.LinkWalletsRequest
-	(*LinkWalletsResponse)(nil),     // 43: edgereel.v1.LinkWalletsResponse
-	(*ExchangeLimitsRequest)(nil),   // 44: edgereel.v1.ExchangeLimitsRequest
-	(*ExchangeLimitsResponse)(nil),  // 45: edgereel.v1.ExchangeLimitsResponse
-	(*SignOutWalletRequest)(nil),    // 46: edgereel.v1.SignOutWalletRequest
-	(*CloseWalletRequest)(nil),      // 47: edgereel.v1.CloseWalletRequest
-	(*CloseWalletResponse)(nil),     // 48: edgereel.v1.CloseWalletResponse
-	(*EraseReasonsRequest)(nil),     // 49: edgereel.v1.EraseReasonsRequest
-	(*UnlinkWalletRequest)(nil),     // 50: edgereel.v1.UnlinkWalletRequest
-	(*UnlinkWalletResponse)(nil),    // 51: edgereel.v1.UnlinkWalletResponse
-	(*SetCasinoTokenRequest)(nil),   // 52: edgereel.v1.SetCasinoTokenRequest
-	(*SetCasinoTokenResponse)(nil),  // 53: edgereel.v1.SetCasinoTokenResponse
-	(*FindPlayersRequest_Item)(nil), // 54: edgereel.v1.FindPlayersRequest.Item
-	nil,                             // 55: edgereel.v1.FindPlayersResponse.ResultsEntry
-	(*BlockRecord)(nil),             // 56: edgereel.v1.BlockRecord
-	(*Wallet)(nil),                  // 57: edgereel.v1.Wallet
-	(*Position)(nil),                // 58: edgereel.v1.Position
-	(*PlayerBlock)(nil),             // 59: edgereel.v1.PlayerBlock
-	(*ErrorDetail)(nil),             // 60: edgereel.v1.ErrorDetail
-	(*ShardRelease)(nil),            // 61: edgereel.v1.ShardRelease
-	(*ErasePlayerRequest)(nil),      // 62: edgereel.v1.ErasePlayerRequest
+	(*FindOwnerRequest)(nil),        // 7: edgereel.v1.FindOwnerRequest
+	(*FindOwnerResponse)(nil),       // 8: edgereel.v1.FindOwnerResponse
+	(*FindPlayerResponse)(nil),      // 9: edgereel.v1.FindPlayerResponse
+	(*FindPlayersRequest)(nil),      // 10: edgereel.v1.FindPlayersRequest
+	(*FindPlayersResponse)(nil),     // 11: edgereel.v1.FindPlayersResponse
+	(*PlayerOrder)(nil),             // 12: edgereel.v1.PlayerOrder
+	(*BlockChange)(nil),             // 13: edgereel.v1.BlockChange
+	(*BlockRecords)(nil),            // 14: edgereel.v1.BlockRecords
+	(*BlockWalletRequest)(nil),      // 15: edgereel.v1.BlockWalletRequest
+	(*BlockWalletResponse)(nil),     // 16: edgereel.v1.BlockWalletResponse
+	(*CheckLaunchRequest)(nil),      // 17: edgereel.v1.CheckLaunchRequest
+	(*CheckLaunchResponse)(nil),     // 18: edgereel.v1.CheckLaunchResponse
+	(*Principal)(nil),               // 19: edgereel.v1.Principal
+	(*ForwardedReply)(nil),          // 20: edgereel.v1.ForwardedReply
+	(*ForwardedError)(nil),          // 21: edgereel.v1.ForwardedError
+	(*ClockRequest)(nil),            // 22: edgereel.v1.ClockRequest
+	(*ClockReply)(nil),              // 23: edgereel.v1.ClockReply
+	(*MarkRequest)(nil),             // 24: edgereel.v1.MarkRequest
+	(*MarkReply)(nil),               // 25: edgereel.v1.MarkReply
+	(*MemberMark)(nil),              // 26: edgereel.v1.MemberMark
+	(*HasRequest)(nil),              // 27: edgereel.v1.HasRequest
+	(*HasReply)(nil),                // 28: edgereel.v1.HasReply
+	(*SegmentRequest)(nil),          // 29: edgereel.v1.SegmentRequest
+	(*SegmentReply)(nil),            // 30: edgereel.v1.SegmentReply
+	(*RegistryCommand)(nil),         // 31: edgereel.v1.RegistryCommand
+	(*RegistryReply)(nil),           // 32: edgereel.v1.RegistryReply
+	(*RegistryStateRequest)(nil),    // 33: edgereel.v1.RegistryStateRequest
+	(*RegistryStateReply)(nil),      // 34: edgereel.v1.RegistryStateReply
+	(*TalliesRequest)(nil),          // 35: edgereel.v1.TalliesRequest
+	(*TalliesReply)(nil),            // 36: edgereel.v1.TalliesReply
+	(*ShardTallies)(nil),            // 37: edgereel.v1.ShardTallies
+	(*BucketTally)(nil),             // 38: edgereel.v1.BucketTally
+	(*EvaluationTimes)(nil),         // 39: edgereel.v1.EvaluationTimes
+	(*SyncOperatorRequest)(nil),     // 40: edgereel.v1.SyncOperatorRequest
+	(*SyncOperatorResponse)(nil),    // 41: edgereel.v1.SyncOperatorResponse
+	(*ReadDirectoryRequest)(nil),    // 42: edgereel.v1.ReadDirectoryRequest
+	(*ReadDirectoryResponse)(nil),   // 43: edgereel.v1.ReadDirectoryResponse
+	(*LinkWalletsRequest)(nil),      // 44: edgereel.v1.LinkWalletsRequest
+	(*LinkWalletsResponse)(nil),     // 45: edgereel.v1.LinkWalletsResponse
+	(*ExchangeLimitsRequest)(nil),   // 46: edgereel.v1.ExchangeLimitsRequest
+	(*ExchangeLimitsResponse)(nil),  // 47: edgereel.v1.ExchangeLimitsResponse
+	(*SignOutWalletRequest)(nil),    // 48: edgereel.v1.SignOutWalletRequest
+	(*CloseWalletRequest)(nil),      // 49: edgereel.v1.CloseWalletRequest
+	(*CloseWalletResponse)(nil),     // 50: edgereel.v1.CloseWalletResponse
+	(*EraseReasonsRequest)(nil),     // 51: edgereel.v1.EraseReasonsRequest
+	(*UnlinkWalletRequest)(nil),     // 52: edgereel.v1.UnlinkWalletRequest
+	(*UnlinkWalletResponse)(nil),    // 53: edgereel.v1.UnlinkWalletResponse
+	(*SetCasinoTokenRequest)(nil),   // 54: edgereel.v1.SetCasinoTokenRequest
+	(*SetCasinoTokenResponse)(nil),  // 55: edgereel.v1.SetCasinoTokenResponse
+	(*FindPlayersRequest_Item)(nil), // 56: edgereel.v1.FindPlayersRequest.Item
+	nil,                             // 57: edgereel.v1.FindPlayersResponse.ResultsEntry
+	(*BlockRecord)(nil),             // 58: edgereel.v1.BlockRecord
+	(*Wallet)(nil),                  // 59: edgereel.v1.Wallet
+	(*Position)(nil),                // 60: edgereel.v1.Position
+	(*PlayerBlock)(nil),             // 61: edgereel.v1.PlayerBlock
+	(*ErrorDetail)(nil),             // 62: edgereel.v1.ErrorDetail
+	(*ShardRelease)(nil),            // 63: edgereel.v1.ShardRelease
+	(*ErasePlayerRequest)(nil),      // 64: edgereel.v1.ErasePlayerRequest
 }
 var file_edgereel_v1_mesh_proto_depIdxs = []int32{
-	17, // 0: edgereel.v1.Forwarded.principal:type_name -> edgereel.v1.Principal
+	19, // 0: edgereel.v1.Forwarded.principal:type_name -> edgereel.v1.Principal
 	1,  // 1: edgereel.v1.Forwarded.credentials:type_name -> edgereel.v1.Credentials
-	10, // 2: edgereel.v1.FindPlayerRequest.order:type_name -> edgereel.v1.PlayerOrder
-	10, // 3: edgereel.v1.FindPlayerRequest.unite:type_name -> edgereel.v1.PlayerOrder
-	12, // 4: edgereel.v1.FindPlayerResponse.blocks:type_name -> edgereel.v1.BlockRecords
-	54, // 5: edgereel.v1.FindPlayersRequest.items:type_name -> edgereel.v1.FindPlayersRequest.Item
-	10, // 6: edgereel.v1.FindPlayersRequest.orders:type_name -> edgereel.v1.PlayerOrder
-	55, // 7: edgereel.v1.FindPlayersResponse.results:type_name -> edgereel.v1.FindPlayersResponse.ResultsEntry
-	11, // 8: edgereel.v1.PlayerOrder.change:type_name -> edgereel.v1.BlockChange
-	12, // 9: edgereel.v1.PlayerOrder.copy:type_name -> edgereel.v1.BlockRecords
-	56, // 10: edgereel.v1.BlockRecords.records:type_name -> edgereel.v1.BlockRecord
-	10, // 11: edgereel.v1.BlockWalletRequest.order:type_name -> edgereel.v1.PlayerOrder
-	57, // 12: edgereel.v1.BlockWalletResponse.wallet:type_name -> edgereel.v1.Wallet
-	58, // 13: edgereel.v1.BlockWalletResponse.position:type_name -> edgereel.v1.Position
-	59, // 14: edgereel.v1.BlockWalletResponse.block:type_name -> edgereel.v1.PlayerBlock
-	7,  // 15: edgereel.v1.BlockWalletResponse.newer:type_name -> edgereel.v1.FindPlayerResponse
-	58, // 16: edgereel.v1.CheckLaunchResponse.position:type_name -> edgereel.v1.Position
-	19, // 17: edgereel.v1.ForwardedReply.error:type_name -> edgereel.v1.ForwardedError
-	60, // 18: edgereel.v1.ForwardedError.detail:type_name -> edgereel.v1.ErrorDetail
-	24, // 19: edgereel.v1.MarkRequest.marks:type_name -> edgereel.v1.MemberMark
-	24, // 20: edgereel.v1.MarkReply.marks:type_name -> edgereel.v1.MemberMark
-	60, // 21: edgereel.v1.RegistryReply.refusal:type_name -> edgereel.v1.ErrorDetail
-	35, // 22: edgereel.v1.TalliesReply.shards:type_name -> edgereel.v1.ShardTallies
-	37, // 23: edgereel.v1.TalliesReply.times:type_name -> edgereel.v1.EvaluationTimes
-	61, // 24: edgereel.v1.ShardTallies.release:type_name -> edgereel.v1.ShardRelease
-	36, // 25: edgereel.v1.ShardTallies.buckets:type_name -> edgereel.v1.BucketTally
-	36, // 26: edgereel.v1.ShardTallies.begun:type_name -> edgereel.v1.BucketTally
-	58, // 27: edgereel.v1.SyncOperatorResponse.position:type_name -> edgereel.v1.Position
-	62, // 28: edgereel.v1.CloseWalletRequest.erasure:type_name -> edgereel.v1.ErasePlayerRequest
-	62, // 29: edgereel.v1.EraseReasonsRequest.erasure:type_name -> edgereel.v1.ErasePlayerRequest
-	7,  // 30: edgereel.v1.FindPlayersResponse.ResultsEntry.value:type_name -> edgereel.v1.FindPlayerResponse
+	12, // 2: edgereel.v1.FindPlayerRequest.order:type_name -> edgereel.v1.PlayerOrder
+	12, // 3: edgereel.v1.FindPlayerRequest.unite:type_name -> edgereel.v1.PlayerOrder
+	14, // 4: edgereel.v1.FindPlayerResponse.blocks:type_name -> edgereel.v1.BlockRecords
+	56, // 5: edgereel.v1.FindPlayersRequest.items:type_name -> edgereel.v1.FindPlayersRequest.Item
+	12, // 6: edgereel.v1.FindPlayersRequest.orders:type_name -> edgereel.v1.PlayerOrder
+	57, // 7: edgereel.v1.FindPlayersResponse.results:type_name -> edgereel.v1.FindPlayersResponse.ResultsEntry
+	13, // 8: edgereel.v1.PlayerOrder.change:type_name -> edgereel.v1.BlockChange
+	14, // 9: edgereel.v1.PlayerOrder.copy:type_name -> edgereel.v1.BlockRecords
+	58, // 10: edgereel.v1.BlockRecords.records:type_name -> edgereel.v1.BlockRecord
+	12, // 11: edgereel.v1.BlockWalletRequest.order:type_name -> edgereel.v1.PlayerOrder
+	59, // 12: edgereel.v1.BlockWalletResponse.wallet:type_name -> edgereel.v1.Wallet
+	60, // 13: edgereel.v1.BlockWalletResponse.position:type_name -> edgereel.v1.Position
+	61, // 14: edgereel.v1.BlockWalletResponse.block:type_name -> edgereel.v1.PlayerBlock
+	9,  // 15: edgereel.v1.BlockWalletResponse.newer:type_name -> edgereel.v1.FindPlayerResponse
+	60, // 16: edgereel.v1.CheckLaunchResponse.position:type_name -> edgereel.v1.Position
+	21, // 17: edgereel.v1.ForwardedReply.error:type_name -> edgereel.v1.ForwardedError
+	62, // 18: edgereel.v1.ForwardedError.detail:type_name -> edgereel.v1.ErrorDetail
+	26, // 19: edgereel.v1.MarkRequest.marks:type_name -> edgereel.v1.MemberMark
+	26, // 20: edgereel.v1.MarkReply.marks:type_name -> edgereel.v1.MemberMark
+	62, // 21: edgereel.v1.RegistryReply.refusal:type_name -> edgereel.v1.ErrorDetail
+	37, // 22: edgereel.v1.TalliesReply.shards:type_name -> edgereel.v1.ShardTallies
+	39, // 23: edgereel.v1.TalliesReply.times:type_name -> edgereel.v1.EvaluationTimes
+	63, // 24: edgereel.v1.ShardTallies.release:type_name -> edgereel.v1.ShardRelease
+	38, // 25: edgereel.v1.ShardTallies.buckets:type_name -> edgereel.v1.BucketTally
+	38, // 26: edgereel.v1.ShardTallies.begun:type_name -> edgereel.v1.BucketTally
+	60, // 27: edgereel.v1.SyncOperatorResponse.position:type_name -> edgereel.v1.Position
+	64, // 28: edgereel.v1.CloseWalletRequest.erasure:type_name -> edgereel.v1.ErasePlayerRequest
+	64, // 29: edgereel.v1.EraseReasonsRequest.erasure:type_name -> edgereel.v1.ErasePlayerRequest
+	9,  // 30: edgereel.v1.FindPlayersResponse.ResultsEntry.value:type_name -> edgereel.v1.FindPlayerResponse
 	31, // [31:31] is the sub-list for method output_type
 	31, // [31:31] is the sub-list for method input_type
 	31, // [31:31] is the sub-list for extension type_name
@@ -4184,7 +4280,7 @@ func file_edgereel_v1_mesh_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edgereel_v1_mesh_proto_rawDesc), len(file_edgereel_v1_mesh_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   56,
+			NumMessages:   58,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

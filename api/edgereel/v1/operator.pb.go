@@ -2518,8 +2518,10 @@ func (x *BlockedWallet) GetSessionsEnded() uint32 {
 }
 
 type LookUpTransactionRequest struct {
-	state  protoimpl.MessageState `protogen:"open.v1"`
-	Wallet string                 `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// It may be empty for an id that a casino was sent since ledger version 12. The response has no
+	// wallet if the id does not lead to one of the caller's.
+	Wallet string `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
 	// For a seamless wallet, a transaction id or a round id that the casino was sent.
 	TransactionId string `protobuf:"bytes,2,opt,name=transaction_id,json=transactionId,proto3" json:"transaction_id,omitempty"`
 	// The next_cursor of the previous response.
@@ -2601,7 +2603,12 @@ type LookUpTransactionResponse struct {
 	// Set if the id has the form of those that a seamless wallet's casino is sent.
 	CasinoRound string `protobuf:"bytes,10,opt,name=casino_round,json=casinoRound,proto3" json:"casino_round,omitempty"`
 	// Set if the state is UNKNOWN because the wallet has older operations. Pass it as cursor to search them.
-	NextCursor    string `protobuf:"bytes,11,opt,name=next_cursor,json=nextCursor,proto3" json:"next_cursor,omitempty"`
+	NextCursor string `protobuf:"bytes,11,opt,name=next_cursor,json=nextCursor,proto3" json:"next_cursor,omitempty"`
+	// As in StatementLine, for the win or the cancellation that the meaning describes.
+	Delivery string `protobuf:"bytes,12,opt,name=delivery,proto3" json:"delivery,omitempty"`
+	// The amount and the time of a bet that the casino was sent since ledger version 12, played or not.
+	BetMinor      int64 `protobuf:"varint,13,opt,name=bet_minor,json=betMinor,proto3" json:"bet_minor,omitempty"`
+	BetTimeMs     int64 `protobuf:"varint,14,opt,name=bet_time_ms,json=betTimeMs,proto3" json:"bet_time_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2713,6 +2720,27 @@ func (x *LookUpTransactionResponse) GetNextCursor() string {
 	return ""
 }
 
+func (x *LookUpTransactionResponse) GetDelivery() string {
+	if x != nil {
+		return x.Delivery
+	}
+	return ""
+}
+
+func (x *LookUpTransactionResponse) GetBetMinor() int64 {
+	if x != nil {
+		return x.BetMinor
+	}
+	return 0
+}
+
+func (x *LookUpTransactionResponse) GetBetTimeMs() int64 {
+	if x != nil {
+		return x.BetTimeMs
+	}
+	return 0
+}
+
 type GetStatementRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Wallet string                 `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
@@ -2724,7 +2752,9 @@ type GetStatementRequest struct {
 	// The next_cursor of the previous page.
 	Cursor string `protobuf:"bytes,5,opt,name=cursor,proto3" json:"cursor,omitempty"`
 	// Return pages and lines in reverse chronological order.
-	NewestFirst   bool `protobuf:"varint,6,opt,name=newest_first,json=newestFirst,proto3" json:"newest_first,omitempty"`
+	NewestFirst bool `protobuf:"varint,6,opt,name=newest_first,json=newestFirst,proto3" json:"newest_first,omitempty"`
+	// Only nodes set this, for ListPlayerRounds. It skips the operations after the game's newest one.
+	SkipToGame    string `protobuf:"bytes,7,opt,name=skip_to_game,json=skipToGame,proto3" json:"skip_to_game,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2799,6 +2829,13 @@ func (x *GetStatementRequest) GetNewestFirst() bool {
 		return x.NewestFirst
 	}
 	return false
+}
+
+func (x *GetStatementRequest) GetSkipToGame() string {
+	if x != nil {
+		return x.SkipToGame
+	}
+	return ""
 }
 
 type GetStatementResponse struct {
@@ -2993,8 +3030,12 @@ type StatementLine struct {
 	// The round's prize. It is part of win_minor on the "pay_jackpot" line, and of paid_minor.
 	Jackpot *JackpotPrize `protobuf:"bytes,43,opt,name=jackpot,proto3" json:"jackpot,omitempty"`
 	// The bet, on the line that starts a round. The round's cost can be a multiple of the stake.
-	Mode          string `protobuf:"bytes,44,opt,name=mode,proto3" json:"mode,omitempty"`
-	StakeMinor    int64  `protobuf:"varint,45,opt,name=stake_minor,json=stakeMinor,proto3" json:"stake_minor,omitempty"`
+	Mode       string `protobuf:"bytes,44,opt,name=mode,proto3" json:"mode,omitempty"`
+	StakeMinor int64  `protobuf:"varint,45,opt,name=stake_minor,json=stakeMinor,proto3" json:"stake_minor,omitempty"`
+	// On the line that ends a seamless wallet's round, what has become of its win or refund. It is a
+	// status of OutboxItem; "acknowledged"; "settled" if staff have removed it from the outbox; or
+	// "ended" if the ledger has not recorded which of those two happened.
+	Delivery      string `protobuf:"bytes,46,opt,name=delivery,proto3" json:"delivery,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3265,6 +3306,13 @@ func (x *StatementLine) GetStakeMinor() int64 {
 		return x.StakeMinor
 	}
 	return 0
+}
+
+func (x *StatementLine) GetDelivery() string {
+	if x != nil {
+		return x.Delivery
+	}
+	return ""
 }
 
 type ConfirmClocksRequest struct {
@@ -3657,7 +3705,7 @@ const file_edgereel_v1_operator_proto_rawDesc = "" +
 	"\x18LookUpTransactionRequest\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12%\n" +
 	"\x0etransaction_id\x18\x02 \x01(\tR\rtransactionId\x12\x16\n" +
-	"\x06cursor\x18\x03 \x01(\tR\x06cursor\"\xbf\x03\n" +
+	"\x06cursor\x18\x03 \x01(\tR\x06cursor\"\x98\x04\n" +
 	"\x19LookUpTransactionResponse\x123\n" +
 	"\x05state\x18\x01 \x01(\x0e2\x1d.edgereel.v1.TransactionStateR\x05state\x12\x18\n" +
 	"\ameaning\x18\x02 \x01(\tR\ameaning\x12\x16\n" +
@@ -3671,14 +3719,19 @@ const file_edgereel_v1_operator_proto_rawDesc = "" +
 	"\fcasino_round\x18\n" +
 	" \x01(\tR\vcasinoRound\x12\x1f\n" +
 	"\vnext_cursor\x18\v \x01(\tR\n" +
-	"nextCursor\"\xac\x01\n" +
+	"nextCursor\x12\x1a\n" +
+	"\bdelivery\x18\f \x01(\tR\bdelivery\x12\x1b\n" +
+	"\tbet_minor\x18\r \x01(\x03R\bbetMinor\x12\x1e\n" +
+	"\vbet_time_ms\x18\x0e \x01(\x03R\tbetTimeMs\"\xce\x01\n" +
 	"\x13GetStatementRequest\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x17\n" +
 	"\afrom_ms\x18\x02 \x01(\x03R\x06fromMs\x12\x13\n" +
 	"\x05to_ms\x18\x03 \x01(\x03R\x04toMs\x12\x14\n" +
 	"\x05limit\x18\x04 \x01(\rR\x05limit\x12\x16\n" +
 	"\x06cursor\x18\x05 \x01(\tR\x06cursor\x12!\n" +
-	"\fnewest_first\x18\x06 \x01(\bR\vnewestFirst\"\x89\x03\n" +
+	"\fnewest_first\x18\x06 \x01(\bR\vnewestFirst\x12 \n" +
+	"\fskip_to_game\x18\a \x01(\tR\n" +
+	"skipToGame\"\x89\x03\n" +
 	"\x14GetStatementResponse\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x1a\n" +
 	"\bcurrency\x18\x02 \x01(\tR\bcurrency\x12\x1a\n" +
@@ -3692,7 +3745,7 @@ const file_edgereel_v1_operator_proto_rawDesc = "" +
 	"\bposition\x18\t \x01(\v2\x15.edgereel.v1.PositionR\bposition\x12\x1a\n" +
 	"\bseamless\x18\n" +
 	" \x01(\bR\bseamless\x12\x1b\n" +
-	"\tbegins_ms\x18\v \x01(\x03R\bbeginsMs\"\xb7\t\n" +
+	"\tbegins_ms\x18\v \x01(\x03R\bbeginsMs\"\xd3\t\n" +
 	"\rStatementLine\x12\x1d\n" +
 	"\n" +
 	"wallet_seq\x18\x01 \x01(\x04R\twalletSeq\x12\x17\n" +
@@ -3737,7 +3790,8 @@ const file_edgereel_v1_operator_proto_rawDesc = "" +
 	"\ajackpot\x18+ \x01(\v2\x19.edgereel.v1.JackpotPrizeR\ajackpot\x12\x12\n" +
 	"\x04mode\x18, \x01(\tR\x04mode\x12\x1f\n" +
 	"\vstake_minor\x18- \x01(\x03R\n" +
-	"stakeMinor\x1a9\n" +
+	"stakeMinor\x12\x1a\n" +
+	"\bdelivery\x18. \x01(\tR\bdelivery\x1a9\n" +
 	"\vLimitsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\".\n" +

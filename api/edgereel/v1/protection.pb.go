@@ -151,8 +151,10 @@ func (x *BlockRecord) GetActive() bool {
 }
 
 type ListBlocksRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Player        string                 `protobuf:"bytes,1,opt,name=player,proto3" json:"player,omitempty"`
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Player string                 `protobuf:"bytes,1,opt,name=player,proto3" json:"player,omitempty"`
+	// Instead of player, one of their wallets. The shards then search the whole player directory.
+	Wallet        string `protobuf:"bytes,2,opt,name=wallet,proto3" json:"wallet,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -194,11 +196,19 @@ func (x *ListBlocksRequest) GetPlayer() string {
 	return ""
 }
 
+func (x *ListBlocksRequest) GetWallet() string {
+	if x != nil {
+		return x.Wallet
+	}
+	return ""
+}
+
 type ListBlocksResponse struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Blocks []*BlockRecord         `protobuf:"bytes,1,rep,name=blocks,proto3" json:"blocks,omitempty"`
 	// The IDs of the player's wallets.
 	Wallets       []string `protobuf:"bytes,2,rep,name=wallets,proto3" json:"wallets,omitempty"`
+	Player        string   `protobuf:"bytes,3,opt,name=player,proto3" json:"player,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -245,6 +255,13 @@ func (x *ListBlocksResponse) GetWallets() []string {
 		return x.Wallets
 	}
 	return nil
+}
+
+func (x *ListBlocksResponse) GetPlayer() string {
+	if x != nil {
+		return x.Player
+	}
+	return ""
 }
 
 type MatchPlayersRequest struct {
@@ -917,12 +934,14 @@ const file_edgereel_v1_protection_proto_rawDesc = "" +
 	"\bneeds_id\x18\t \x01(\bR\aneedsId\x12\x18\n" +
 	"\aexpires\x18\n" +
 	" \x01(\bR\aexpires\x12\x16\n" +
-	"\x06active\x18\v \x01(\bR\x06active\"+\n" +
+	"\x06active\x18\v \x01(\bR\x06active\"C\n" +
 	"\x11ListBlocksRequest\x12\x16\n" +
-	"\x06player\x18\x01 \x01(\tR\x06player\"`\n" +
+	"\x06player\x18\x01 \x01(\tR\x06player\x12\x16\n" +
+	"\x06wallet\x18\x02 \x01(\tR\x06wallet\"x\n" +
 	"\x12ListBlocksResponse\x120\n" +
 	"\x06blocks\x18\x01 \x03(\v2\x18.edgereel.v1.BlockRecordR\x06blocks\x12\x18\n" +
-	"\awallets\x18\x02 \x03(\tR\awallets\"H\n" +
+	"\awallets\x18\x02 \x03(\tR\awallets\x12\x16\n" +
+	"\x06player\x18\x03 \x01(\tR\x06player\"H\n" +
 	"\x13MatchPlayersRequest\x12\x18\n" +
 	"\aplayers\x18\x01 \x03(\tR\aplayers\x12\x17\n" +
 	"\alist_id\x18\x02 \x01(\tR\x06listId\"J\n" +

@@ -2313,8 +2313,12 @@ type ListRoundsRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Wallet string                 `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
 	// The default is 100, and the maximum 1,000.
-	Limit         uint32 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`
-	PageToken     string `protobuf:"bytes,3,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	Limit     uint32 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`
+	PageToken string `protobuf:"bytes,3,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	// These select one game, and the rounds that opened in [from_ms, to_ms). 0 means no bound.
+	Game          string `protobuf:"bytes,4,opt,name=game,proto3" json:"game,omitempty"`
+	FromMs        int64  `protobuf:"varint,5,opt,name=from_ms,json=fromMs,proto3" json:"from_ms,omitempty"`
+	ToMs          int64  `protobuf:"varint,6,opt,name=to_ms,json=toMs,proto3" json:"to_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2368,6 +2372,27 @@ func (x *ListRoundsRequest) GetPageToken() string {
 		return x.PageToken
 	}
 	return ""
+}
+
+func (x *ListRoundsRequest) GetGame() string {
+	if x != nil {
+		return x.Game
+	}
+	return ""
+}
+
+func (x *ListRoundsRequest) GetFromMs() int64 {
+	if x != nil {
+		return x.FromMs
+	}
+	return 0
+}
+
+func (x *ListRoundsRequest) GetToMs() int64 {
+	if x != nil {
+		return x.ToMs
+	}
+	return 0
 }
 
 type ListRoundsResponse struct {
@@ -3219,12 +3244,15 @@ const file_edgereel_v1_report_proto_rawDesc = "" +
 	"\x05shard\x18\r \x01(\rR\x05shard\x12\x10\n" +
 	"\x03seq\x18\x0e \x01(\x04R\x03seq\x12&\n" +
 	"\x0fvoided_by_epoch\x18\x0f \x01(\rR\rvoidedByEpoch\x12#\n" +
-	"\rreversed_kind\x18\x10 \x01(\tR\freversedKind\"`\n" +
+	"\rreversed_kind\x18\x10 \x01(\tR\freversedKind\"\xa2\x01\n" +
 	"\x11ListRoundsRequest\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x14\n" +
 	"\x05limit\x18\x02 \x01(\rR\x05limit\x12\x1d\n" +
 	"\n" +
-	"page_token\x18\x03 \x01(\tR\tpageToken\"\xa9\x01\n" +
+	"page_token\x18\x03 \x01(\tR\tpageToken\x12\x12\n" +
+	"\x04game\x18\x04 \x01(\tR\x04game\x12\x17\n" +
+	"\afrom_ms\x18\x05 \x01(\x03R\x06fromMs\x12\x13\n" +
+	"\x05to_ms\x18\x06 \x01(\x03R\x04toMs\"\xa9\x01\n" +
 	"\x12ListRoundsResponse\x127\n" +
 	"\bcoverage\x18\x01 \x01(\v2\x1b.edgereel.v1.ReportCoverageR\bcoverage\x122\n" +
 	"\x06rounds\x18\x02 \x03(\v2\x1a.edgereel.v1.ReportedRoundR\x06rounds\x12&\n" +

@@ -29,7 +29,7 @@ func (c *cluster) consoleTokens(t *testing.T, argsByName map[string]string) []st
 	return env
 }
 
-// TestPages_SupportAgent covers the console with narrow roles, at a brand that requires signatures.
+// TestPages_SupportAgent covers the view of a round, and the console with narrow roles at a brand that requires signatures.
 func TestPages_SupportAgent(t *testing.T) {
 	tier.CI(t)
 	run := pageTests(t)
@@ -44,6 +44,7 @@ func TestPages_SupportAgent(t *testing.T) {
 		"OPERATOR":   "lee --operator demo --role operator,auditor",
 		"PORTAL":     "portal --operator demo --role support,staff-tokens --for 9h",
 	})
+	run(c.dev, "history.test.js", env...)
 	run(c.dev, "agent.test.js", env...)
 
 	h, dir := &hosts{cluster: c}, t.TempDir()

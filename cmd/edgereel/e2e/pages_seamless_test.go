@@ -29,7 +29,7 @@ import (
 // pageCasino is a sandbox wallet that a page test controls.
 type pageCasino struct {
 	wallet *sandbox.Wallet
-	// fault is "", "down", "slow" or "refuses-wins".
+	// fault is "", "down", "slow", "refuses-wins", "hangs-on-wins" or "books-and-hangs".
 	fault atomic.Value
 }
 
@@ -40,14 +40,24 @@ func (p *pageCasino) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	body, _ := io.ReadAll(r.Body) // the sandbox refuses a part of a request
 	r.Body = io.NopCloser(bytes.NewReader(body))
+	isBet, isWin := bytes.Contains(body, []byte(strconv.Quote(pam.TypeWithdraw))), bytes.Contains(body, []byte(strconv.Quote(pam.TypeDeposit)))
 	switch fault := p.fault.Load(); {
 	case fault == "down":
 		http.Error(w, "down", http.StatusServiceUnavailable)
 		return
-	case fault == "refuses-wins" && bytes.Contains(body, []byte(strconv.Quote(pam.TypeDeposit))):
+	case fault == "refuses-wins" && isWin:
 		writePageJSON(w, pam.Response{Status: pam.StatusError, Error: &pam.ErrorDetail{Code: pam.AccountNotFound}})
 		return
-	case fault == "slow" && bytes.Contains(body, []byte(strconv.Quote(pam.TypeWithdraw))):
+	case fault == "hangs-on-wins" && isWin && !bytes.Contains(body, []byte(`"cashAmount":0.00`)):
+		<-r.Context().Done()
+		return
+	case fault == "books-and-hangs":
+		if isBet {
+			p.wallet.ServeHTTP(httptest.NewRecorder(), r)
+		}
+		<-r.Context().Done()
+		return
+	case fault == "slow" && isBet:
 		select {
 		case <-time.After(1200 * time.Millisecond): // longer than a client usually waits on its stream
 		case <-r.Context().Done():

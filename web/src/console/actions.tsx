@@ -29,7 +29,9 @@ export function parseDecimal(text: string, exponent: number): bigint {
 const termDays = {
   "1 day": 1,
   "1 week": 7,
+  "1 month": 31,
   "6 weeks": 42,
+  "3 months": 92,
   "6 months": 184,
   "1 year": 366,
   "5 years": 1827,
@@ -37,7 +39,8 @@ const termDays = {
 };
 
 /** The player's id comes from the link, which could name someone else. */
-async function checkOwner(api: Api, wallet: Wallet, player: string) {
+async function checkOwner(api: Api, wallet: Wallet | undefined, player: string) {
+  if (!wallet) return;
   const { wallets } = await api.any("ProtectionService/ListBlocks", { player });
   if (!wallets.includes(wallet.wallet)) throw new Refusal("the wallet is another player's", "wrong_player");
 }
@@ -55,20 +58,28 @@ function blockTerms(selfExclusion: boolean, untilMs: string): [term: string, end
   ];
 }
 
-function Exclude({ api, wallet, player, ...form }: Props) {
+/** Returns the end of a term, or 0 if it has none. A date includes the whole of that day. */
+function endOfTerm(term: string, date: string): number {
+  if (term !== "date") return Number(term) && Date.now() + Number(term) * dayMS;
+  const untilMS = Date.parse(date) + dayMS;
+  if (!(untilMS > Date.now())) throw new Error("Enter a last day that is not in the past.");
+  return untilMS;
+}
+
+function Exclude({ api, wallet, player, ...form }: Omit<Props, "wallet"> & { wallet?: Wallet }) {
+  const [days, setDays] = useState("");
   return (
     <Change
       {...form}
       prepare={(field, key) => {
-        const [days, selfExclusion] = [Number(field("days")), field("kind") === "self"];
-        const untilMs = String(days && Date.now() + days * dayMS);
+        const [untilMs, selfExclusion] = [String(endOfTerm(days, field("date"))), field("kind") === "self"];
         const [term, ending] = blockTerms(selfExclusion, untilMs);
         return {
           question: `${selfExclusion ? "Exclude" : "Block"} ${player} from play and deposits ${term}? ${ending}`,
           send: async () => {
             await checkOwner(api, wallet, player);
             const by = { person: api.claims.person, reason: field("reason") };
-            const request = { player, key, untilMs, selfExclusion, ...by };
+            const request = { player, key, untilMs, selfExclusion, allowUnknownPlayer: !wallet, ...by };
             const { blocks } = await api.any("OperatorService/BlockPlayer", request);
             const others = blocks.length > 1 ? ` The player also has ${plural(blocks.length - 1, "other block")}.` : "";
             return `The player is ${selfExclusion ? "excluded" : "blocked"} ${term}. ${ending}${others}`;
@@ -78,22 +89,29 @@ function Exclude({ api, wallet, player, ...form }: Props) {
     >
       <label>
         Kind
-        <select name="kind">
+        <select name="kind" required>
+          <option value="">Choose</option>
           <option value="self">Self-exclusion</option>
           <option value="block">Block that staff can lift</option>
         </select>
       </label>
       <label>
         Term
-        <select name="days" required>
+        <select required value={days} onChange={(event) => setDays(event.currentTarget.value)}>
           <option value="">Choose</option>
           {Object.entries(termDays).map(([name, days]) => (
             <option key={name} value={days}>
               {name}
             </option>
           ))}
+          <option value="date">Until a date</option>
         </select>
       </label>
+      {days === "date" && (
+        <label>
+          Last day (UTC) <input name="date" type="date" required />
+        </label>
+      )}
     </Change>
   );
 }
@@ -208,22 +226,19 @@ const actions = [
   { title: "Grant free rounds", permission: "promotions", needsPlayer: false, Form: Grant },
 ] as const;
 
-/** The changes that the token may make. */
-export function Actions({ api, wallet, player }: Pick<Props, "api" | "wallet" | "player">) {
+/** The changes that the token may make. A player without a wallet can only be excluded. */
+export function Actions({ api, wallet, player }: Pick<Props, "api" | "player"> & { wallet?: Wallet }) {
   return (
     <div class="row">
       {actions
         .filter(({ permission, needsPlayer }) => api.can(permission) && (player || !needsPlayer))
-        .map(({ title, Form }) => (
-          <Offer
-            key={title}
-            label={title}
-            form={(onClose) => <Form api={api} wallet={wallet} player={player} title={title} onClose={onClose} />}
-          />
-        ))}
-      {!player && api.can("protection") && (
-        <span class="quiet">To exclude or sign out the player, or to lift a block, search for their id.</span>
-      )}
+        .map(({ title, Form }) => {
+          const props = { api, player, title };
+          const form = wallet
+            ? (onClose: Props["onClose"]) => <Form {...props} wallet={wallet} onClose={onClose} />
+            : Form === Exclude && ((onClose: Props["onClose"]) => <Exclude {...props} onClose={onClose} />);
+          return form && <Offer key={title} label={title} form={form} />;
+        })}
     </div>
   );
 }

@@ -4,6 +4,8 @@ import { State } from "../common/parts";
 import { messageOf } from "../common/site";
 import { Refusal } from "./api";
 
+const maxReasonBytes = 256;
+
 /** A request that is ready to be sent. Sending it again has no further effect. */
 export interface Prepared {
   question: string;
@@ -16,6 +18,12 @@ interface Props {
   prepare: (field: (name: string) => string, key: string) => Prepared;
   onClose: (result: string) => void;
   children?: ComponentChildren;
+}
+
+/** The ledger counts bytes, of which most letters outside ASCII take two or three. */
+function checkReason(reason: string): void {
+  const { read } = new TextEncoder().encodeInto(reason, new Uint8Array(maxReasonBytes));
+  if (read < reason.length) throw new Error(`The reason is too long. Only its first ${read} characters fit.`);
 }
 
 function explain(cause: unknown): string {
@@ -32,8 +40,10 @@ export function Change({ title, prepare, onClose, children }: Props) {
   const review = (event: SubmitEvent) => {
     event.preventDefault();
     const data = new FormData(event.target as HTMLFormElement);
+    const field = (name: string) => String(data.get(name) ?? "").trim();
     try {
-      setPrepared(prepare((name) => String(data.get(name) ?? "").trim(), `console-${crypto.randomUUID()}`));
+      checkReason(field("reason"));
+      setPrepared(prepare(field, `console-${crypto.randomUUID()}`));
       setError("");
     } catch (cause) {
       setError(messageOf(cause));

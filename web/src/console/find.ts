@@ -14,9 +14,11 @@ export interface Match {
 
 const maxPlayerBytes = 128;
 
+export const mayBePlayer = (text: string) => text.trim() !== "" && new Blob([text.trim()]).size <= maxPlayerBytes;
+
 export async function findPlayer(api: Api, text: string): Promise<Match[]> {
   const player = text.trim();
-  if (!player || new Blob([player]).size > maxPlayerBytes) return [];
+  if (!mayBePlayer(player)) return [];
   if (!api.can("read-players")) throw new Error("the token has no role operator, support or read-players");
   const { wallets, blocks } = await api.any("ProtectionService/ListBlocks", { player });
   if (wallets.length + blocks.length === 0) return [];
@@ -56,15 +58,32 @@ export async function findTransactions(api: Api, text: string): Promise<Match[]>
   return (await Promise.all(found)).flat();
 }
 
-/** Matches the id that a seamless casino is sent for a round or for one of its transactions. */
-export const casinoID = /^\s*[0-9a-f]{32}(-(bet|win|cancel))?\s*$/i;
+/** Returns the round id in the id of a casino's round or transaction, or "". A casino may store it as a UUID. */
+export const casinoRoundOf = (text: string) =>
+  /^([0-9a-f]{32})(bet|win|cancel)?$/.exec(text.trim().toLowerCase().replaceAll("-", ""))?.[1] ?? "";
+
+/** Asks the ledger, which also knows the bets that were not played. */
+async function findBet(api: Api, id: string): Promise<Match[]> {
+  const transactionId = `${id}-bet`;
+  const found = await api.any("OperatorService/LookUpTransaction", { transactionId });
+  if (!found.wallet) return [];
+  const detail = `${money(found.betMinor, found)}, ${moment(found.betTimeMs)} UTC`;
+  const { round, walletSeq } = found.transaction ?? {};
+  if (round) return [{ kind: "Casino round", id, detail, link: roundLink(round, walletSeq) }];
+  return [
+    { kind: "Bet that was not played", id, detail, link: walletLink(found.wallet, { transaction: transactionId }) },
+  ];
+}
 
 export async function findCasinoRound(api: Api, text: string): Promise<Match[]> {
-  if (!casinoID.test(text)) return [];
+  const id = casinoRoundOf(text);
+  if (!id) return [];
+  const inLedger = api.can("read-players") ? await findBet(api, id) : [];
+  if (inLedger.length > 0) return inLedger;
   try {
-    const { round } = await api.any("ReportService/GetRound", { round: text.trim() });
+    const { round } = await api.any("ReportService/GetRound", { round: id });
     const detail = `${round.operator}: ${round.game}, ${moment(round.openedAtMs)} UTC`;
-    return [{ kind: "Casino round", id: text.trim(), detail, link: roundLink(round.round) }];
+    return [{ kind: "Casino round", id, detail, link: roundLink(round.round) }];
   } catch (error) {
     if (error instanceof Refusal && error.code === "unknown_round") return [];
     throw error;

@@ -1,3 +1,5 @@
+import type { Tone } from "../common/parts";
+import { isUndelivered } from "../round/money";
 import type { ReportedRound } from "./schema";
 
 const resolutions: Record<string, string> = {
@@ -9,3 +11,8 @@ const resolutions: Record<string, string> = {
 export const describeResolution = (resolution: string) => resolutions[resolution] ?? resolution;
 
 export const statusOf = (round: ReportedRound) => describeResolution(round.resolution) || round.status;
+
+export function toneOfDelivery(delivery = ""): Tone {
+  if (isUndelivered(delivery)) return delivery === "refused" ? "act" : "held";
+  return delivery === "acknowledged" ? "good" : "none";
+}

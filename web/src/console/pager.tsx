@@ -1,19 +1,21 @@
-import { useState } from "preact/hooks";
+import { useRoute } from "../common/site";
+import { linkTo, parseRoute } from "./route";
 
-/** Pages through a list that is sorted newest first. It returns the cursor, and a function that renders the buttons. */
+/**
+ * Pages through a list that is sorted newest first. It returns the cursor, and a function that renders the links. The
+ * cursors so far are in the URL under the name `items`, so that Back and a reload keep the page.
+ */
 export function usePager(items: string) {
-  const [cursors, setCursors] = useState<string[]>([]);
+  const { page, view, query } = parseRoute(useRoute().join("/"));
+  const cursors = query[items]?.split(".") ?? [];
   const cursor = cursors.at(-1) ?? "";
-  const buttons = (next = "") =>
+  const to = (list: string[]) => linkTo(`${page}/${view}`, { ...query, [items]: list.join(".") });
+  const links = (next = "") =>
     (cursor || next) && (
       <p class="row">
-        <button type="button" disabled={!cursor} onClick={() => setCursors(cursors.slice(0, -1))}>
-          Newer {items}
-        </button>
-        <button type="button" disabled={!next} onClick={() => setCursors([...cursors, next])}>
-          Older {items}
-        </button>
+        {cursor && <a href={to(cursors.slice(0, -1))}>Newer {items}</a>}
+        {next && <a href={to([...cursors, next])}>Older {items}</a>}
       </p>
     );
-  return [cursor, buttons] as const;
+  return [cursor, links] as const;
 }

@@ -1,10 +1,10 @@
 import { moment, money } from "../common/format";
 import { State, Table } from "../common/parts";
 import { usePoll } from "../common/poll";
-import type { Api } from "./api";
+import { type Api, Refusal } from "./api";
 import { useFreshKey } from "./desk";
 import { Missing } from "./missing";
-import { walletLink } from "./route";
+import { linkTo, walletLink } from "./route";
 import { LiftBlock } from "./row-actions";
 import type { BlockRecord } from "./schema";
 
@@ -14,6 +14,44 @@ export const blockedActions = ({ deposits, withdrawals }: { deposits: boolean; w
 function endOf({ untilMs, expires, selfExclusion }: BlockRecord): string {
   if (untilMs === "0") return selfExclusion ? "never" : "when lifted";
   return expires ? moment(untilMs) : `when lifted, after ${moment(untilMs)}`;
+}
+
+/** Returns a wallet's player, or else what to show instead. The search is costly, so it is hardly ever repeated. */
+export function useOwner(api: Api, wallet: string, known = "") {
+  const polled = usePoll<{ player: string }>(
+    wallet,
+    (_, found) => (found ? 3_600_000 : 10_000),
+    async () => {
+      if (known || !api.can("read-players")) return { player: known };
+      return api.any("ProtectionService/ListBlocks", { wallet }).catch((error) => {
+        if (error instanceof Refusal && error.code === "unknown_player") return { player: "" };
+        throw error;
+      });
+    },
+  );
+  const missing = polled.value ? (
+    <p class="quiet">None of the brand's players has this wallet. Its player may have been erased.</p>
+  ) : (
+    <Missing from={polled} what="The player is not shown" />
+  );
+  return { player: known || (polled.value?.player ?? ""), missing };
+}
+
+/** Warns that an id without a wallet may be a misspelling. */
+export function SimilarPlayers({ api, player }: { api: Api; player: string }) {
+  const polled = usePoll(player, 600_000, async () => {
+    if (!api.can("protection")) return [];
+    const request = { players: [player], listId: crypto.randomUUID() };
+    return (await api.any("ProtectionService/MatchPlayers", request)).matches[0]?.similar ?? [];
+  });
+  if (!polled.value) return <Missing from={polled} what="Similar ids were not searched" />;
+  return polled.value.map((id) => (
+    <p key={id}>
+      <State tone="held">
+        The player <a href={linkTo("support/search", { id })}>{id}</a> has a similar id, and would not be excluded.
+      </State>
+    </p>
+  ));
 }
 
 /** A player's wallets and blocks. The name comes from the link, so it is checked against `wallet`. */

@@ -1,36 +1,41 @@
+import type { RoundRecord } from "@edgereel/client";
 import { useState } from "preact/hooks";
+import { applied } from "../../../sdk/client/typescript/src/result";
+import { readRoundRecord } from "../../../sdk/client/typescript/src/round";
+import type { GetLinkedRoundResponse } from "../../../sdk/client/typescript/src/schema";
+import { decode } from "../../../sdk/client/typescript/src/wire";
 import { amount, count, moment, money } from "../common/format";
-import { State, Table } from "../common/parts";
+import { Table } from "../common/parts";
 import { usePoll } from "../common/poll";
+import { isUndelivered } from "../round/money";
+import { RoundView } from "../round/view";
 import { actedBy } from "./actor";
 import type { Api } from "./api";
-import { Facts } from "./facts";
-import { describeResolution, statusOf } from "./marks";
+import { Desk, OpenForm } from "./desk";
+import { describeResolution } from "./marks";
 import { Missing } from "./missing";
+import { Player, useOwner } from "./player";
 import { Replay } from "./replay";
 import { walletLink } from "./route";
-import type { GetRoundResponse, GetStatementResponse, ReportedRound, StatementLine } from "./schema";
-import { Screens } from "./screens";
+import type { GetStatementResponse, StatementLine } from "./schema";
+import { Delivery } from "./transaction";
 
 /** The number of wallet entries that are searched for the round's steps. */
 const searchedEntries = 500;
 
-async function readAllSteps(api: Api, round: string): Promise<GetRoundResponse> {
-  let page = await api.any("ReportService/GetRound", { round });
-  const { steps } = page;
-  while (page.nextPageToken) {
-    page = await api.any("ReportService/GetRound", { round, pageToken: page.nextPageToken });
-    steps.push(...page.steps);
-  }
-  return { ...page, steps };
+async function readRecord(api: Api, round: string): Promise<RoundRecord> {
+  const read = await readRoundRecord(async (cursor) => {
+    const page = await api.any("RoundLinkService/GetLinkedRound", { round, cursor });
+    return applied(decode("GetLinkedRoundResponse", page) as GetLinkedRoundResponse);
+  });
+  if (read.effect !== "applied") throw new Error(read.message);
+  return read.value;
 }
 
 /** Chooses the part of the wallet's statement in which to look for a round. */
-function searchRange(entry: number, round: ReportedRound | undefined) {
-  if (entry) return { cursor: String(Math.max(1, entry - searchedEntries / 2)) };
-  if (!round) return { newestFirst: true };
-  const toMs = round.status === "open" ? "0" : String(Number(round.closedAtMs) + 1);
-  return { fromMs: round.openedAtMs, toMs, newestFirst: true };
+function searchRange(entry: number, round: RoundRecord | undefined) {
+  if (round) return { fromMs: String(round.timeMs), toMs: String(round.ending ? round.ending.timeMs + 1n : 0) };
+  return entry ? { cursor: String(Math.max(1, entry - searchedEntries / 2)) } : { newestFirst: true };
 }
 
 function CopyLink() {
@@ -53,28 +58,6 @@ function CopyLink() {
   );
 }
 
-function Summary({ report: { round, casinoRound } }: { report: GetRoundResponse }) {
-  return (
-    <Facts
-      of={{
-        Game: round.game,
-        Mode: round.mode,
-        Stake: money(round.betMinor, round),
-        Cost: round.grant ? `free round, grant ${round.grant}` : money(round.costMinor, round),
-        [round.status === "open" ? "Win so far" : "Win"]: money(round.winMinor, round),
-        "Of which jackpot": Number(round.jackpotMinor) > 0 && money(round.jackpotMinor, round),
-        Status: <State tone={statusOf(round) === "closed" ? "good" : "held"}>{statusOf(round)}</State>,
-        Brand: round.operator,
-        Module: <code title={round.moduleDigest}>{round.moduleDigest.slice(0, 16)}</code>,
-        "Opened (UTC)": moment(round.openedAtMs),
-        "Closed (UTC)": round.status !== "open" && moment(round.closedAtMs),
-        "Balance afterwards": casinoRound ? "kept by the casino" : money(round.balanceMinor, round),
-        "Casino round": casinoRound && <code>{casinoRound}</code>,
-      }}
-    />
-  );
-}
-
 function describeClaim({ kind, jackpot }: StatementLine): string {
   if (kind !== "pay_jackpot") return "";
   return jackpot ? `${jackpot.tier} jackpot of the pool ${jackpot.pool}` : "the jackpot did not drop";
@@ -85,14 +68,15 @@ function Steps({ page, complete }: { page: GetStatementResponse; complete: boole
     <>
       <Table
         label="Steps"
-        head={["#Session step", "UTC", "Kind", "#Cost", "#Win", "Note", "#Sequence", "Chain hash"]}
+        head={["#Session step", "UTC", "Kind", "#Cost", "#Win", "#Balance", "Note", "#Sequence", "Chain hash"]}
         rows={page.lines.map((s) => [
           s.walletSeq,
           s.step,
           moment(s.timeMs),
           s.kind,
-          s.grantId ? "free" : amount(s.costMinor, page),
+          s.grantId ? `free, grant ${s.grantId}` : amount(s.costMinor, page),
           amount(s.winMinor, page),
+          page.seamless ? "at the casino" : amount(s.balanceMinor, page),
           <span class="prose">
             {[describeResolution(s.resolution), describeClaim(s), s.reason, actedBy(s)].filter(Boolean).join("; ")}
           </span>,
@@ -110,25 +94,40 @@ function Steps({ page, complete }: { page: GetStatementResponse; complete: boole
   );
 }
 
-/** A round from two independent sources: the reports, and the wallet's statement. */
-export function Round({ api, id, entry }: { api: Api; id: string; entry: number }) {
-  const [wallet = ""] = id.split("-");
-  const report = usePoll<GetRoundResponse>(
-    id,
-    (_, value) => (value && value.round.status !== "open" ? 600_000 : 3000),
-    () => readAllSteps(api, id),
-  );
-  const { round, steps } = report.value ?? {};
+/** The round's entries in its wallet's statement, with who ended it and why. */
+function LedgerSteps({ api, id, entry, round }: Props & { round: RoundRecord | undefined }) {
   const range = searchRange(entry, round);
-  const ledger = usePoll(JSON.stringify(range), 30_000, async () => {
-    if (!api.can("read-players")) throw new Error("the token has no role operator, support or read-players");
-    const page = await api.any("OperatorService/GetStatement", { wallet, limit: searchedEntries, ...range });
-    const lines = page.lines.filter((line) => line.round === id);
-    return { ...page, lines: range.newestFirst ? lines.reverse() : lines };
+  const { value: page, ...polled } = usePoll(JSON.stringify([range, round?.steps.length]), 30_000, async () => {
+    const request = { wallet: id.split("-")[0], limit: searchedEntries, ...range };
+    const read = await api.any("OperatorService/GetStatement", request);
+    const lines = read.lines.filter((line) => line.round === id);
+    return { ...read, lines: range.newestFirst ? lines.reverse() : lines };
   });
-  const lines = ledger.value?.lines ?? [];
-  const sequences = steps?.map(({ seq }) => seq) ?? lines.map(({ shardSeq }) => shardSeq);
-  const [shard, fromSeq, toSeq] = [round?.shard ?? ledger.value?.position.shard, sequences[0], sequences.at(-1)];
+  if (!page) return <Missing from={polled} what="The steps are not available" />;
+  return <Steps page={page} complete={Boolean(round) && !page.nextCursor} />;
+}
+
+interface Props {
+  api: Api;
+  id: string;
+  entry: number;
+}
+
+/** A round as its player saw it, with its player and its ledger entries if the token may see them. */
+export function Round(props: Props) {
+  const { api, id } = props;
+  const [wallet = ""] = id.split("-");
+  const polled = usePoll<RoundRecord>(
+    id,
+    (_, round) => (round?.ending && !isUndelivered(round.ending.delivery) ? 600_000 : 3000),
+    () => readRecord(api, id),
+  );
+  const round = polled.value;
+  const { player, missing } = useOwner(api, wallet);
+  const readsPlayers = api.can("read-players");
+  const { delivery = "" } = round?.ending ?? {};
+  const lastSeq = round?.steps.at(-1)?.shardSeq || undefined;
+  const needsExplaining = readsPlayers && delivery !== "" && delivery !== "acknowledged";
   return (
     <>
       <h1>
@@ -138,14 +137,25 @@ export function Round({ api, id, entry }: { api: Api; id: string; entry: number 
         <a href={walletLink(wallet)}>Open the wallet</a>
         <CopyLink />
       </p>
-      <Missing from={report} what="The stake, mode and screens are not available" />
-      {report.value && <Summary report={report.value} />}
-      {report.value && <Screens report={report.value} lines={lines} />}
-      <h2>Steps in the ledger</h2>
-      <Missing from={ledger} what="The steps are not available" />
-      {ledger.value && <Steps page={ledger.value} complete={lines.length >= (steps?.length ?? Infinity)} />}
-      {api.roles.includes("auditor") && shard !== undefined && fromSeq && toSeq && (
-        <Replay api={api} shard={shard} fromSeq={fromSeq} toSeq={toSeq} />
+      <Missing from={polled} what="The round is not available" />
+      {round && (
+        <RoundView round={round} money={(minor) => money(minor, round)} time={(ms) => `${moment(ms)} UTC`}>
+          {needsExplaining && <Delivery key={delivery} api={api} wallet={wallet} id={`${round.casinoRound}-win`} />}
+          <p class="quiet prose">
+            Brand {round.operator}, game {round.game}, module <code>{round.moduleDigest.slice(0, 16)}</code>
+          </p>
+        </RoundView>
+      )}
+      {readsPlayers && (
+        <Desk>
+          {player ? <Player api={api} player={player} wallet={wallet} /> : missing}
+          <OpenForm />
+          <h2>Steps in the ledger</h2>
+          <LedgerSteps {...props} round={round} />
+        </Desk>
+      )}
+      {api.roles.includes("auditor") && round && lastSeq && (
+        <Replay api={api} shard={round.shard} fromSeq={String(round.firstSeq)} toSeq={String(lastSeq)} />
       )}
     </>
   );

@@ -9,11 +9,11 @@ export interface LaunchRequest { player: string; currency: string; game: string;
 export interface LaunchResponse { url: string; expiresAtMs: string }
 export interface LinkRoundRequest { round: string; language: string }
 export interface LinkRoundResponse { url: string; expiresAtMs: string }
-export interface GetLinkedRoundRequest { cursor: string }
+export interface GetLinkedRoundRequest { cursor: string; round: string; language: string }
 export interface JackpotPrize { pool: string; tier: string; prizeMinor: string }
-export interface LinkedStep { timeMs: string; presentation: string; winMinor: string; roundWinMinor: string; roundWinFraction: string; carriedMinor: string; unitStake: string; roundOpen: boolean; jackpot: JackpotPrize; roundCappedMinor: string; incident: boolean }
-export interface RoundEnding { timeMs: string; paidMinor: string; resolution: string }
-export interface GetLinkedRoundResponse { round: string; casinoRound: string; game: string; moduleDigest: string; currency: string; exponent: number; timeMs: string; mode: string; stakeMinor: string; costMinor: string; free: boolean; steps: LinkedStep[]; ending: RoundEnding; nextCursor: string; language: string; languageFiles: string[] }
+export interface LinkedStep { timeMs: string; presentation: string; winMinor: string; roundWinMinor: string; roundWinFraction: string; carriedMinor: string; unitStake: string; roundOpen: boolean; jackpot: JackpotPrize; roundCappedMinor: string; incident: boolean; action: number; choice: number; nextActions: number; withoutPlayer: boolean; tierName: string; shardSeq: string }
+export interface RoundEnding { timeMs: string; paidMinor: string; resolution: string; delivery: string }
+export interface GetLinkedRoundResponse { round: string; casinoRound: string; game: string; moduleDigest: string; currency: string; exponent: number; timeMs: string; mode: string; stakeMinor: string; costMinor: string; free: boolean; steps: LinkedStep[]; ending: RoundEnding; nextCursor: string; language: string; languageFiles: string[]; rulesJson: string; gameName: string; actions: Action[]; operator: string; shard: number; firstSeq: string }
 export interface OperatorGetWalletRequest { wallet: string; stale: boolean; checkPlay: boolean }
 export interface Round { round: string; moduleDigest: string; mode: string; stakeMinor: string; winSoFarMinor: string; nextActions: number; frozen: boolean; grantId: string; winSoFarFraction: string; casinoRound: string; jackpot: JackpotPrize; jackpotPending: boolean }
 export interface PresentationRules { noAutoplay: boolean; noTurbo: boolean; noLossCelebration: boolean; showNetPosition: boolean; showElapsedTime: boolean }
@@ -36,9 +36,9 @@ export interface OperatorGetWalletResponse { wallet: Wallet; position: Position;
 export interface IssuePlayerTokenRequest { player: string; wallet: string; ttlSeconds: string; casinoToken: string }
 export interface IssuePlayerTokenResponse { token: string; expiresAtMs: string }
 export interface LookUpTransactionRequest { wallet: string; transactionId: string; cursor: string }
-export interface StatementLine { walletSeq: string; timeMs: string; kind: string; changeMinor: string; balanceMinor: string; heldMinor: string; debtMinor: string; costMinor: string; winMinor: string; transactionId: string; originalTransactionId: string; game: string; session: string; round: string; step: string; reason: string; person: string; shardSeq: string; shardHash: string; actor: string; personVerified: boolean; amountMinor: string; paidMinor: string; grantId: string; freeStakeMinor: string; cappedMinor: string; resolution: string; carryChangeFraction: string; limits: Record<string, string>; casinoRound: string; casinoBalanceMinor: string; jackpot: JackpotPrize; mode: string; stakeMinor: string }
-export interface LookUpTransactionResponse { state: string; meaning: string; wallet: string; currency: string; exponent: number; transaction: StatementLine; reversal: StatementLine; position: Position; undone: boolean; casinoRound: string; nextCursor: string }
-export interface GetStatementRequest { wallet: string; fromMs: string; toMs: string; limit: number; cursor: string; newestFirst: boolean }
+export interface StatementLine { walletSeq: string; timeMs: string; kind: string; changeMinor: string; balanceMinor: string; heldMinor: string; debtMinor: string; costMinor: string; winMinor: string; transactionId: string; originalTransactionId: string; game: string; session: string; round: string; step: string; reason: string; person: string; shardSeq: string; shardHash: string; actor: string; personVerified: boolean; amountMinor: string; paidMinor: string; grantId: string; freeStakeMinor: string; cappedMinor: string; resolution: string; carryChangeFraction: string; limits: Record<string, string>; casinoRound: string; casinoBalanceMinor: string; jackpot: JackpotPrize; mode: string; stakeMinor: string; delivery: string }
+export interface LookUpTransactionResponse { state: string; meaning: string; wallet: string; currency: string; exponent: number; transaction: StatementLine; reversal: StatementLine; position: Position; undone: boolean; casinoRound: string; nextCursor: string; delivery: string; betMinor: string; betTimeMs: string }
+export interface GetStatementRequest { wallet: string; fromMs: string; toMs: string; limit: number; cursor: string; newestFirst: boolean; skipToGame: string }
 export interface GetStatementResponse { wallet: string; currency: string; exponent: number; openingMinor: string; closingMinor: string; lines: StatementLine[]; nextCursor: string; earlier: string; position: Position; seamless: boolean; beginsMs: string }
 export interface BlockPlayerRequest { player: string; key: string; person: string; reason: string; allowDeposits: boolean; freezeMoney: boolean; blockId: string; untilMs: string; selfExclusion: boolean; allowUnknownPlayer: boolean; players: string[] }
 export interface BlockedWallet { wallet: Wallet; position: Position; block: PlayerBlock; sessionsEnded: number }
@@ -83,8 +83,8 @@ export interface ListFreeRoundsRequest { wallet: string }
 export interface ListFreeRoundsResponse { grants: FreeRounds[]; currency: string; exponent: number; position: Position }
 export interface CancelFreeRoundsRequest { wallet: string; grantId: string; reason: string; player: string; currency: string }
 export interface CancelFreeRoundsResponse { roundsCancelled: number; position: Position; repeat: boolean; wallet: string }
-export interface ListBlocksRequest { player: string }
-export interface ListBlocksResponse { blocks: BlockRecord[]; wallets: string[] }
+export interface ListBlocksRequest { player: string; wallet: string }
+export interface ListBlocksResponse { blocks: BlockRecord[]; wallets: string[]; player: string }
 export interface MatchPlayersRequest { players: string[]; listId: string }
 export interface PlayerMatch { hasWallet: boolean; similar: string[] }
 export interface MatchPlayersResponse { matches: PlayerMatch[] }
@@ -185,7 +185,7 @@ export interface GetJackpotReportResponse { coverage: ReportCoverage; rows: Jack
 export interface ListTransactionsRequest { filter: ReportFilter; transactionId: string; limit: number; pageToken: string }
 export interface ReportedTransaction { transactionId: string; originalTransactionId: string; kind: string; operator: string; wallet: string; currency: string; exponent: number; amountMinor: string; balanceMinor: string; actor: string; timeMs: string; day: string; shard: number; seq: string; voidedByEpoch: number; reversedKind: string }
 export interface ListTransactionsResponse { coverage: ReportCoverage; transactions: ReportedTransaction[]; nextPageToken: string; voided: ReportedTransaction[] }
-export interface ListRoundsRequest { wallet: string; limit: number; pageToken: string }
+export interface ListRoundsRequest { wallet: string; limit: number; pageToken: string; game: string; fromMs: string; toMs: string }
 export interface ListRoundsResponse { coverage: ReportCoverage; rounds: ReportedRound[]; nextPageToken: string }
 export interface GetRoundRequest { round: string; pageToken: string }
 export interface ReportedStep { epoch: number; seq: string; kind: string; timeMs: string; roundWinMinor: string; balanceMinor: string; step: string; action: number; choice: number; output: string; unitStake: string; roundWinFraction: string; carriedMinor: string; jackpot: JackpotPrize }

@@ -2,7 +2,7 @@ import { useEffect } from "preact/hooks";
 import { Table } from "../common/parts";
 import { usePoll } from "../common/poll";
 import type { Api } from "./api";
-import { casinoID, findCasinoRound, findPlayer, findTransactions, findWalletOrRound } from "./find";
+import { casinoRoundOf, findCasinoRound, findPlayer, findTransactions, findWalletOrRound, mayBePlayer } from "./find";
 import { Missing } from "./missing";
 import { linkTo, walletLink } from "./route";
 
@@ -10,7 +10,7 @@ const label = "Player, wallet, round or transaction id";
 const refreshMS = 5000;
 const usualAdvice = "Enter the whole id, in its exact case.";
 const casinoAdvice =
-  "If a casino was sent it, the reports may lack it although the round was played: search for the player, whose ledger entries have every casino round.";
+  "If a casino was sent it before the ledger had version 12, search for the player, and look it up in their wallet's ledger entries.";
 
 export function SearchBox({ api, text }: { api: Api; text: string }) {
   const submit = (event: SubmitEvent) => {
@@ -43,15 +43,15 @@ export function SearchBox({ api, text }: { api: Api; text: string }) {
 export function SearchResults({ api, text }: { api: Api; text: string }) {
   const players = usePoll(text, refreshMS, () => findPlayer(api, text));
   const wallets = usePoll(text, refreshMS, () => findWalletOrRound(api, text));
-  const transactions = usePoll(text, refreshMS, async () =>
-    (await Promise.all([findTransactions(api, text), findCasinoRound(api, text)])).flat(),
-  );
-  const lookups = [players, wallets, transactions];
+  const bets = usePoll(text, refreshMS, () => findCasinoRound(api, text));
+  const transactions = usePoll(text, refreshMS, () => findTransactions(api, text));
+  const lookups = [players, wallets, bets, transactions];
   const matches = lookups.flatMap(({ value }) => value ?? []);
   const finished = lookups.every(({ value, error }) => value || error);
   const complete = lookups.every(({ value }) => value);
-  // Wallet ids are random, so a failed lookup is unlikely to hide a second match for one.
-  const certain = complete || (finished && Boolean(wallets.value?.length));
+  // The ids of wallets and bets are random, so a failed lookup is unlikely to hide a second match for one.
+  const certain = complete || (finished && Boolean(wallets.value?.length || bets.value?.length));
+  const mayExclude = players.value?.length === 0 && mayBePlayer(text) && api.can("protection");
   const only = certain && new Set(matches.map(({ link }) => link)).size === 1 && matches[0]?.link;
   useEffect(() => {
     if (only) location.replace(only);
@@ -64,13 +64,19 @@ export function SearchResults({ api, text }: { api: Api; text: string }) {
         head={["Kind", "Id", "Details"]}
         empty={
           complete
-            ? `Nothing that this token may see has that id. ${casinoID.test(text) ? casinoAdvice : usualAdvice}`
+            ? `Nothing that this token may see has that id. ${casinoRoundOf(text) ? casinoAdvice : usualAdvice}`
             : "No match so far."
         }
         rows={matches.map((match, i) => [i, match.kind, <a href={match.link}>{match.id}</a>, match.detail])}
       />
+      {mayExclude && (
+        <p>
+          <a href={walletLink("", { player: text.trim() })}>Exclude a player with this id, who has no wallet yet</a>
+        </p>
+      )}
       <Missing from={players} what="Players were not searched" />
       <Missing from={wallets} what="Wallets and rounds were not searched" />
+      <Missing from={bets} what="Casinos' rounds were not searched" />
       <Missing from={transactions} what="Transactions were not searched" />
     </>
   );

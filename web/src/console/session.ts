@@ -1,4 +1,4 @@
-// A session is a token in this tab's storage. Ending it forgets the token, but does not revoke it.
+// A session is a token in a tab's storage. Ending it forgets the token, but does not revoke it.
 
 import { useLayoutEffect, useMemo, useState } from "preact/hooks";
 import type { Site } from "../common/site";
@@ -10,7 +10,31 @@ const inputs = ["pointerdown", "pointermove", "keydown", "wheel"];
 
 // Timers stop while a computer sleeps or a tab is closed, so the time of the last input is stored.
 const noteInput = () => sessionStorage.setItem("console-input", String(Date.now()));
-const isIdle = () => Date.now() - Number(sessionStorage.getItem("console-input")) >= idleMinutes * 60_000;
+const idleMS = () => Date.now() - Number(sessionStorage.getItem("console-input"));
+const isIdle = () => idleMS() >= idleMinutes * 60_000;
+
+/** A tab gives its token to a new one only this soon after an input, which is when a link was opened from it. */
+const shareMS = 30_000;
+
+type TabMessage = { ask?: true; token?: string; signedOut?: string };
+
+/** Signs a new tab in with the token of the tab that opened it, and signs all tabs with one token out together. */
+function useOtherTabs(keep: (token: string) => void): (message: TabMessage) => void {
+  const channel = useMemo(() => new BroadcastChannel("console"), []);
+  useLayoutEffect(() => {
+    const stored = () => sessionStorage.getItem("console");
+    let asking = stored() === null;
+    const timer = setTimeout(() => (asking = false), 1000);
+    channel.onmessage = ({ data: { ask, token, signedOut } }: MessageEvent<TabMessage>) => {
+      if (ask && stored() && idleMS() < shareMS) channel.postMessage({ token: stored() });
+      if (token && asking && stored() === null) keep(token);
+      if (signedOut && signedOut === stored()) keep("");
+    };
+    if (asking) channel.postMessage({ ask: true });
+    return () => clearTimeout(timer);
+  }, []);
+  return (message) => channel.postMessage(message);
+}
 
 /** Removes and returns the token that a brand's sign-in page has posted, if any. It ends an earlier session. */
 export function takePostedToken(): string {
@@ -33,10 +57,15 @@ function resume(site: Site) {
 /** `keep("")` signs out. `notice` says why the last session ended by itself. */
 export function useSession(site: Site) {
   const [{ token, notice }, setState] = useState(() => resume(site));
-  const keep = (next: string, why = "") => {
+  const store = (next: string, why = "") => {
     sessionStorage.setItem("console", next);
     noteInput();
     setState({ token: next, notice: why });
+  };
+  const tell = useOtherTabs(store);
+  const keep = (next: string, why = "") => {
+    if (!next && !why) tell({ signedOut: token });
+    store(next, why);
   };
   const onEnded = (why: string) => {
     if (sessionStorage.getItem("console") === token) keep("", `You were signed out: ${why}.`);

@@ -1,11 +1,11 @@
 import type { ComponentChildren } from "preact";
+import { Facts } from "../common/facts";
 import { amount, moment, money } from "../common/format";
 import { State, Table } from "../common/parts";
 import { sparingly, usePoll } from "../common/poll";
 import { Actions } from "./actions";
 import type { Api } from "./api";
 import { OpenForm, useFreshKey } from "./desk";
-import { Facts } from "./facts";
 import { Limits } from "./limits";
 import { Missing } from "./missing";
 import { blockedActions } from "./player";

@@ -4,10 +4,11 @@ import { usePoll } from "../common/poll";
 import { actedBy } from "./actor";
 import type { Api } from "./api";
 import { limitName, limitValue } from "./limits";
+import { toneOfDelivery } from "./marks";
 import { Missing } from "./missing";
 import { usePager } from "./pager";
 import { roundLink } from "./route";
-import type { StatementLine } from "./schema";
+import type { GetStatementRequest, StatementLine } from "./schema";
 
 function Reference({ line, currency }: { line: StatementLine; currency: Currency }) {
   if (line.round)
@@ -30,7 +31,13 @@ function Reference({ line, currency }: { line: StatementLine; currency: Currency
 
 const kindOf = ({ kind, grantId, round }: StatementLine) => (grantId && round ? `${kind} (free)` : kind);
 
-function Entries({ label, lines, currency }: { label: string; lines: StatementLine[]; currency: Currency }) {
+interface Listed {
+  label: string;
+  lines: StatementLine[];
+  currency: Currency;
+}
+
+export function Entries({ label, lines, currency }: Listed) {
   return (
     <Table
       label={label}
@@ -52,18 +59,30 @@ function Entries({ label, lines, currency }: { label: string; lines: StatementLi
 }
 
 /** A seamless wallet's entries have no balance in the ledger, so this shows what the casino pays and receives. */
-function CasinoEntries({ lines, currency }: { lines: StatementLine[]; currency: Currency }) {
+export function CasinoEntries({ label, lines, currency }: Listed) {
   return (
     <Table
-      label="Ledger entries"
-      head={["#Entry", "Kind", "#Cost", "#Paid", "#Balance shown", "UTC", "Reference", "Casino round", "Reason", "By"]}
+      label={label}
+      head={[
+        "#Entry",
+        "Kind",
+        "#Cost",
+        "#Return",
+        "Delivery",
+        "#Balance shown",
+        "UTC",
+        "Reference",
+        "Casino round",
+        "Reason",
+        "By",
+      ]}
       rows={lines.map((line) => [
         line.walletSeq,
         count(line.walletSeq),
         kindOf(line),
-        ...[line.costMinor, line.paidMinor, line.casinoBalanceMinor].map(
-          (minor) => line.casinoRound && amount(minor, currency),
-        ),
+        ...[line.costMinor, line.paidMinor].map((minor) => line.casinoRound && amount(minor, currency)),
+        line.delivery && <State tone={toneOfDelivery(line.delivery)}>{line.delivery}</State>,
+        line.casinoRound && amount(line.casinoBalanceMinor, currency),
         moment(line.timeMs),
         <Reference line={line} currency={currency} />,
         <code>{line.casinoRound}</code>,
@@ -74,31 +93,11 @@ function CasinoEntries({ lines, currency }: { lines: StatementLine[]; currency: 
   );
 }
 
-/** A payment and its reversal, however old they are. */
-export function Transaction({ api, wallet, id }: { api: Api; wallet: string; id: string }) {
-  const polled = usePoll(id, 10_000, () => api.any("OperatorService/LookUpTransaction", { wallet, transactionId: id }));
-  const found = polled.value;
-  return (
-    <>
-      <h2>
-        Transaction <code>{id}</code>
-      </h2>
-      <Missing from={polled} what="The transaction is not available" />
-      {found && (
-        <>
-          <p>{found.meaning}</p>
-          <Entries label="Transaction" lines={[found.transaction, found.reversal].filter(Boolean)} currency={found} />
-        </>
-      )}
-    </>
-  );
-}
-
 /** A wallet's ledger entries, a page at a time. */
-export function Statement({ api, wallet }: { api: Api; wallet: string }) {
-  const [cursor, buttons] = usePager("entries");
-  const polled = usePoll(cursor, 3000, () =>
-    api.any("OperatorService/GetStatement", { wallet, cursor, limit: 50, newestFirst: true }),
+export function Statement({ api, request }: { api: Api; request: Partial<GetStatementRequest> }) {
+  const [cursor, links] = usePager("entries");
+  const polled = usePoll(JSON.stringify([request, cursor]), 3000, () =>
+    api.any("OperatorService/GetStatement", { ...request, cursor, limit: 50, newestFirst: true }),
   );
   const page = polled.value;
   if (!page) return <Missing from={polled} what="The entries are not available" />;
@@ -106,8 +105,8 @@ export function Statement({ api, wallet }: { api: Api; wallet: string }) {
     return (
       <>
         <p class="quiet">The casino books each round under its casino round id. Its deposits do not appear here.</p>
-        <CasinoEntries lines={page.lines} currency={page} />
-        {buttons(page.nextCursor)}
+        <CasinoEntries label="Ledger entries" lines={page.lines} currency={page} />
+        {links(page.nextCursor)}
       </>
     );
   const changeMinor = page.lines.reduce((total, line) => total + BigInt(line.changeMinor), 0n);
@@ -121,7 +120,7 @@ export function Statement({ api, wallet }: { api: Api; wallet: string }) {
         </State>
       </p>
       <Entries label="Ledger entries" lines={page.lines} currency={page} />
-      {buttons(page.nextCursor)}
+      {links(page.nextCursor)}
     </>
   );
 }

@@ -1,24 +1,29 @@
 import { amount, moment, money } from "../common/format";
 import { Table } from "../common/parts";
 import { usePoll } from "../common/poll";
+import { Actions } from "./actions";
 import type { Api } from "./api";
 import { Desk, OpenForm } from "./desk";
 import { statusOf } from "./marks";
 import { Missing } from "./missing";
 import { usePager } from "./pager";
-import { Player } from "./player";
-import { roundLink } from "./route";
+import { Player, SimilarPlayers, useOwner } from "./player";
+import { type Route, roundLink } from "./route";
 import { Standing } from "./standing";
-import { Statement, Transaction } from "./statement";
+import { Statement } from "./statement";
+import { ExportStatement } from "./statement-export";
+import { Transaction } from "./transaction";
+import { periodOf, WalletFilter, WalletLookup } from "./wallet-filter";
 
 interface Props {
   api: Api;
-  wallet: string;
+  query: Route["query"];
 }
 
-function Rounds({ api, wallet }: Props) {
-  const [pageToken, buttons] = usePager("rounds");
-  const polled = usePoll(pageToken, 5000, () => api.any("ReportService/ListRounds", { wallet, pageToken, limit: 50 }));
+function Rounds({ api, query }: Props) {
+  const [pageToken, links] = usePager("rounds");
+  const request = { wallet: query.id, game: query.game?.toLowerCase(), ...periodOf(query), pageToken, limit: 50 };
+  const polled = usePoll(JSON.stringify(request), 5000, () => api.any("ReportService/ListRounds", request));
   const newest = polled.value?.rounds[0]?.operator ?? "";
   const brand = usePoll(newest, 60_000, async () =>
     newest ? (await api.any("BrandService/GetBrand", { operator: newest })).brand : undefined,
@@ -42,22 +47,30 @@ function Rounds({ api, wallet }: Props) {
           statusOf(r),
         ])}
       />
-      {buttons(polled.value.nextPageToken)}
+      {links(polled.value.nextPageToken)}
     </>
   );
 }
 
-/** A wallet, with the player or transaction that led to it. `wallet` is empty for a blocked player who has none. */
-export function Wallet({ api, wallet, player, transaction }: Props & { player: string; transaction: string }) {
-  if (!wallet)
-    return (
-      <Desk>
-        <h1>No wallet</h1>
-        <OpenForm />
-        <Player api={api} player={player} wallet="" />
-      </Desk>
-    );
+/** A player who has no wallet, and can be excluded all the same. */
+export function NoWallet({ api, player }: { api: Api; player: string }) {
+  return (
+    <Desk>
+      <h1>No wallet</h1>
+      <SimilarPlayers api={api} player={player} />
+      <Actions api={api} player={player} />
+      <OpenForm />
+      <Player api={api} player={player} wallet="" />
+    </Desk>
+  );
+}
+
+/** A wallet, with its player and the transaction that led to it. */
+export function Wallet({ api, query }: Props) {
+  const { id: wallet = "", transaction } = query;
+  const { player, missing } = useOwner(api, wallet, query.player);
   const readsPlayers = api.can("read-players");
+  const request = { wallet, ...periodOf(query) };
   return (
     <>
       <h1>
@@ -65,20 +78,25 @@ export function Wallet({ api, wallet, player, transaction }: Props & { player: s
       </h1>
       {readsPlayers && (
         <Desk>
+          {transaction && <Transaction api={api} wallet={wallet} id={transaction} />}
           <Standing api={api} wallet={wallet} player={player}>
-            {player && <Player api={api} player={player} wallet={wallet} />}
-            {transaction && <Transaction api={api} wallet={wallet} id={transaction} />}
+            {player ? <Player api={api} player={player} wallet={wallet} /> : missing}
           </Standing>
         </Desk>
       )}
       <h2>Rounds</h2>
-      <Rounds api={api} wallet={wallet} />
+      <WalletFilter query={query} />
+      <Rounds api={api} query={query} />
       <h2>Ledger entries</h2>
       {readsPlayers ? (
-        <Statement api={api} wallet={wallet} />
+        <>
+          <WalletLookup wallet={wallet} player={query.player ?? ""} />
+          <Statement api={api} request={request} />
+          <ExportStatement api={api} request={request} />
+        </>
       ) : (
         <p class="quiet">
-          The balance, blocks and entries need a token with the role operator, support or read-players.
+          The player, balance, blocks and entries need a token with the role operator, support or read-players.
         </p>
       )}
     </>

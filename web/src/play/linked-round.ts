@@ -1,9 +1,9 @@
 // What the play page and the Stake Engine adapter share to show the round of a link.
 
-import type { NotApplied } from "@edgereel/client";
+import type { NotApplied, RoundRecord } from "@edgereel/client";
 import { type Amount, formatMoney } from "@edgereel/client/page";
 import { recallLanguage } from "./language";
-import { type LinkedRound, readLinkedRound } from "./read-linked";
+import { readLinkedRound } from "./read-linked";
 import { language, setLanguage, t } from "./texts";
 
 /** Reads the round of the page's URL, and switches to the link's language. */
@@ -23,15 +23,4 @@ export function describeLinkFailure({ effect, code }: NotApplied): string {
   return t(code.startsWith("token_") ? "linkEnded" : "noReplay");
 }
 
-export const roundNumberOf = (round: string) => round.slice(round.lastIndexOf("-") + 1);
-
-export const moneyOf = (round: LinkedRound) => (minor: Amount) => formatMoney(minor, round, language);
-
-export const describeCost = (round: LinkedRound) => (round.free ? t("free") : moneyOf(round)(round.costMinor));
-
-export function describeReturn(round: LinkedRound): string {
-  if (!round.ending) return t("open");
-  const { paidMinor, resolution } = round.ending;
-  const note = resolution && ` (${t(resolution === "refund" ? "refunded" : "resolved")})`;
-  return `${moneyOf(round)(paidMinor)}${note}`;
-}
+export const moneyOf = (round: RoundRecord) => (minor: Amount) => formatMoney(minor, round, language);

@@ -1,10 +1,17 @@
 import type { JackpotPrize, PlayResponse } from "@edgereel/client";
+import type { Rules } from "@edgereel/client/game";
 import { type Amount, fractionsOf, roundWinOf } from "@edgereel/client/page";
+import type { Presentation } from "../screen/presentation";
 import { t } from "./texts";
 
 type Played = Pick<PlayResponse, "incident" | "roundWinMinor" | "roundWinFraction" | "carriedMinor" | "roundOpen"> & {
   freeRound?: { roundCappedMinor: bigint } | undefined;
 };
+
+/** Names the bonus feature of a screen, or counts its spins. */
+export function describeFeature({ counter, feature }: Presentation, rules: Rules | undefined): string {
+  return counter ? t(counter.of, { count: counter.left }) : (rules?.features.get(feature) ?? feature);
+}
 
 export function describePrize(
   prize: JackpotPrize | undefined,

@@ -1,4 +1,5 @@
 import type { Player, Session } from "@edgereel/client";
+import { download } from "../common/download";
 import type { Round } from "./state";
 import { t } from "./texts";
 import type { Verdict } from "./verify";
@@ -16,8 +17,6 @@ export async function saveProof(player: Player, session: Session, id: string, ow
   if (proof.effect !== "applied") {
     return { tone: "held", text: t(proof.effect === "not_applied" ? "proofRefused" : "proofLater") };
   }
-  const href = URL.createObjectURL(new Blob([proof.value], { type: "application/json" }));
-  Object.assign(document.createElement("a"), { href, download: `round-${id}.proof.json` }).click();
-  URL.revokeObjectURL(href);
+  download(`round-${id}.proof.json`, "application/json", proof.value);
   return { tone: "good", text: t("proofSaved") };
 }

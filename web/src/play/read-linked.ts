@@ -5,18 +5,14 @@ import { call } from "../../../sdk/client/typescript/src/call";
 import { Nodes, regionMap } from "../../../sdk/client/typescript/src/nodes";
 import {
   type Applied,
-  applied,
   asNotApplied,
   type NotApplied,
   type Options,
   refusal,
 } from "../../../sdk/client/typescript/src/result";
-import type { GetLinkedRoundResponse } from "../../../sdk/client/typescript/src/schema";
+import { type RoundRecord, readRoundRecord } from "../../../sdk/client/typescript/src/round";
 import { within } from "../../../sdk/client/typescript/src/time";
 import { noAnswer, post } from "../../../sdk/client/typescript/src/wire";
-
-/** A round with all its steps. It has no `ending` while it is open. */
-export type LinkedRound = Omit<GetLinkedRoundResponse, "nextCursor">;
 
 const [budgetMS, patienceMS] = [15_000, 2000];
 
@@ -29,7 +25,7 @@ export function roundTokenOf(url: URL | Location): string | null {
 export async function readLinkedRound(
   url: URL | Location,
   { signal }: Options = {},
-): Promise<Applied<LinkedRound> | NotApplied> {
+): Promise<Applied<RoundRecord> | NotApplied> {
   const token = roundTokenOf(url);
   if (!token) return refusal("token_missing", "the URL names no round", "Open a URL from LinkRound.");
   const listed = await regionMap([url.origin], signal).catch(() => undefined);
@@ -39,17 +35,11 @@ export async function readLinkedRound(
     async () => Infinity,
     () => performance.now(),
   );
-  let round: LinkedRound | undefined;
-  for (let cursor = ""; ;) {
+  return readRoundRecord((cursor) => {
     const send = (node: { url: string }, limit: AbortSignal) =>
       post({ fetch, url: node.url, token }, "GetLinkedRound", { cursor }, limit);
-    const read = await within(budgetMS, [signal], (budget) =>
+    return within(budgetMS, [signal], (budget) =>
       call(nodes, { send, reads: true, unsure: false, inRound: true, patienceMS }, budget),
     );
-    if (read.effect !== "applied") return asNotApplied(read);
-    const { nextCursor, ...page } = read.value;
-    round = round ? { ...page, steps: round.steps.concat(page.steps), languageFiles: round.languageFiles } : page;
-    if (!nextCursor) return applied(round);
-    cursor = nextCursor;
-  }
+  });
 }

@@ -3,8 +3,11 @@ import { RoundHistory } from "@edgereel/client/game";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { clock } from "../common/format";
 import { State, Table } from "../common/parts";
+import { noteOf } from "../round/money";
+import { PastRound } from "./past-round";
 import type { PlayState, Round } from "./state";
 import { localTime, t } from "./texts";
+import "./rounds.css";
 
 const numberOf = (round: string) => Number(round.split("-")[1]);
 
@@ -28,16 +31,15 @@ export function Rounds({ state, game, session }: { state: PlayState; game: Game;
     Pick<Round, "timeMS" | "costMinor" | "winMinor" | "jackpot"> & { note?: string; own?: Round }
   >();
   for (const past of [...history.rounds, ...state.finishedElsewhere.filter((round) => round.game === game.id)]) {
-    const note = past.resolution && t(past.resolution === "refund" ? "refunded" : "resolved");
     listed.set(past.round, {
       timeMS: past.timeMs,
       costMinor: past.costMinor,
       winMinor: past.paidMinor,
       jackpot: past.jackpot,
-      note,
+      note: noteOf(past),
     });
   }
-  for (const round of own) listed.set(round.id, { ...round, own: round });
+  for (const round of own) listed.set(round.id, { ...listed.get(round.id), ...round, own: round });
   const [asked, setAsked] = useState<Pick<Round, "id" | "verdict">>();
   const verify = (round: Round) => {
     if (state.busy) return;
@@ -54,8 +56,11 @@ export function Rounds({ state, game, session }: { state: PlayState; game: Game;
   useLayoutEffect(() => {
     if (asked?.verdict) verdict.current?.scrollIntoView({ block: "nearest" });
   }, [asked?.verdict]);
+  const [{ opened, back }, setOpened] = useState<{ opened?: string; back?: string }>({});
+  useLayoutEffect(() => document.getElementById(`round-${back}`)?.focus(), [back]);
+  if (opened) return <PastRound state={state} game={game} id={opened} onBack={() => setOpened({ back: opened })} />;
   return (
-    <>
+    <div class="rounds">
       <h2>{t("rounds")}</h2>
       <Table
         label={t("rounds")}
@@ -67,7 +72,7 @@ export function Rounds({ state, game, session }: { state: PlayState; game: Game;
             const number = numberOf(id);
             const details = (
               <>
-                {own ? (
+                {own && (
                   <button
                     type="button"
                     aria-label={t("verifyRound", { number })}
@@ -76,13 +81,10 @@ export function Rounds({ state, game, session }: { state: PlayState; game: Game;
                   >
                     {t("verify")}
                   </button>
-                ) : (
-                  <small>{note}</small>
                 )}
                 {!state.launched?.demo && (
                   <button
                     type="button"
-                    class="proof"
                     aria-label={t("proofOfRound", { number })}
                     aria-disabled={state.busy}
                     onClick={() => prove(id, own)}
@@ -95,7 +97,16 @@ export function Rounds({ state, game, session }: { state: PlayState; game: Game;
             return [
               id,
               <>
-                {number} <small>{localTime(timeMS, "short")}</small>
+                <button
+                  type="button"
+                  id={`round-${id}`}
+                  class="link"
+                  aria-label={t("showRound", { number })}
+                  onClick={() => setOpened({ opened: id })}
+                >
+                  {number} ›
+                </button>{" "}
+                <small>{localTime(timeMS, "short")}</small>
               </>,
               costMinor ? state.money(costMinor) : t("free"),
               <>
@@ -105,6 +116,7 @@ export function Rounds({ state, game, session }: { state: PlayState; game: Game;
                     {t("jackpotTier", { tier: state.tierName(jackpot) })} {state.money(jackpot.prizeMinor)}
                   </small>
                 )}
+                {note && <small>{note}</small>}
               </>,
               (own?.open ?? id === session.openRound?.round) ? t("open") : details,
             ];
@@ -131,7 +143,7 @@ export function Rounds({ state, game, session }: { state: PlayState; game: Game;
           {t("seed")} <code>{asked.verdict.seed}</code>
         </p>
       )}
-    </>
+    </div>
   );
 }
 

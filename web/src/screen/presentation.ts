@@ -1,6 +1,7 @@
 // Parses a presentation record (games/README.md).
 
 import { type Amount, amountOf, fractionsOf, scaleAmount } from "@edgereel/client/page";
+import { lock_pays_x as emberX, plans as vaultPlans } from "../../../games/ember-vault/design.json";
 import { expand as lanternWildReel } from "../../../games/lantern-ways/design.json";
 import { countOf, type Fields, fieldsOf, listOf, wordOf } from "./fields";
 import { familyOf, type Roles, rolesOf } from "./symbols";
@@ -32,6 +33,11 @@ export interface Presentation {
   limited?: boolean;
   /** Whether the screen holds symbols whose values were won in earlier steps. */
   holds: boolean;
+  /** The step's win, and the multiple of the stake in it that a full vault has paid. */
+  win?: Amount | undefined;
+  fullVaultX?: number | undefined;
+  /** That prize. Only `readRound` knows it. */
+  extraPrize?: Amount;
   /** The raw record, which is shown if the game has no grid. */
   text: string;
 }
@@ -88,6 +94,8 @@ export function readPresentation(game: string, bytes: Uint8Array, scale: Scale =
     spinsAtRisk: plans && `${Math.min(...plans)}–${Math.max(...plans)}`,
     limited: record.limit_reached === true,
     holds: record.feature === "vault",
+    win: amountIn(record.win, scale),
+    fullVaultX: record.full && game === "ember-vault" ? vaultPlans.find(({ name }) => name === record.plan)?.full_x : 0,
     text,
   };
 }
@@ -95,11 +103,6 @@ export function readPresentation(game: string, bytes: Uint8Array, scale: Scale =
 /** The part of a step's response that is needed to draw it. */
 export interface ShownStep extends Scale {
   readonly presentation: Uint8Array;
-  readonly winMinor: bigint;
-  readonly roundWinFraction?: bigint;
-  readonly carriedMinor?: bigint;
-  /** The prize is part of the first step's win. */
-  readonly jackpot?: { readonly prizeMinor: bigint } | undefined;
 }
 
 /**
@@ -119,12 +122,16 @@ export function readRound(game: string, steps: readonly ShownStep[], format?: (m
   }
   if (!screen || !shown.holds || !format) return shown;
   const captions = new Map<string, string>();
-  for (const [i, { winMinor, jackpot, carriedMinor = 0n, roundWinFraction = 0n }] of steps.entries()) {
-    const gameMinor = winMinor - carriedMinor - (i === 0 && jackpot ? jackpot.prizeMinor : 0n);
-    const win = fractionsOf(gameMinor) + roundWinFraction - (steps[i - 1]?.roundWinFraction ?? 0n);
-    const grid = read(steps[i]).screens[0]?.grid ?? [];
+  let stake = 0n;
+  for (const step of steps.map(read)) {
+    const grid = step.screens[0]?.grid ?? [];
     const landed = cellsOf(grid, (symbol) => symbol === "ember").filter((cell) => !captions.has(String(cell)));
-    for (const cell of landed) captions.set(String(cell), format(amountOf(0n, win / BigInt(landed.length))));
+    if (landed.length === 0) continue;
+    const prize = stake * BigInt(step.fullVaultX ?? 0);
+    const value = (fractionsOf(step.win ?? 0n) - prize) / BigInt(landed.length);
+    stake ||= value / BigInt(emberX);
+    for (const cell of landed) captions.set(String(cell), format(amountOf(0n, value)));
+    if (prize) shown.extraPrize = amountOf(0n, prize);
   }
   screen.captions = captions;
   return shown;

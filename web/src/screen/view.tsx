@@ -67,6 +67,11 @@ export function WinList({ shown, won, money, names }: Pick<Props, "shown" | "won
   return (
     <ul class="wins" aria-label={t("wins")} tabIndex={items.length > 0 ? 0 : undefined}>
       {items}
+      {shown?.extraPrize && (
+        <li>
+          {t("extraPrize")} <b>{money(shown.extraPrize)}</b>
+        </li>
+      )}
       {shown?.limited && <li>{t("limited")}</li>}
     </ul>
   );

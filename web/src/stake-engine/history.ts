@@ -4,8 +4,8 @@
 import type { PlayerRound } from "@edgereel/client";
 import { RoundHistory } from "@edgereel/client/game";
 import type { LaunchedGame } from "@edgereel/client/page";
-import { roundNumberOf } from "../play/linked-round";
 import { localTime, t } from "../play/texts";
+import { describeReturn, roundNumberOf } from "../round/money";
 import { recallBook } from "./books";
 import { type Overlay, statusEveryMS } from "./overlay";
 import { costOf, fromMode, type Settings } from "./protocol";
@@ -28,8 +28,7 @@ function reloadWith(round: PlayerRound | undefined, overlay: Overlay): Promise<n
 function describeAmounts(round: PlayerRound, { session, money }: LaunchedGame): string {
   const cost = `${t("cost")} ${round.grantId ? t("free") : money(round.costMinor)}`;
   if (round.round === session.openRound?.round) return `${cost} · ${t("open")}`;
-  const note = round.resolution && ` (${t(round.resolution === "refund" ? "refunded" : "resolved")})`;
-  return `${cost} · ${t("return")} ${money(round.paidMinor)}${note}`;
+  return `${cost} · ${t("return")} ${describeReturn(round, money)}`;
 }
 
 /** `beforeLeaving` runs if the player chooses a round. */

@@ -1,9 +1,10 @@
 // Shows the round of a link in the game's own replay mode. The page has no token that could play.
 
+import type { RoundRecord } from "@edgereel/client";
 import { Lobby } from "@edgereel/client/game";
-import { describeCost, describeReturn, roundNumberOf } from "../play/linked-round";
-import type { LinkedRound } from "../play/read-linked";
+import { moneyOf } from "../play/linked-round";
 import { t } from "../play/texts";
+import { describeCost, describeReturn, roundNumberOf } from "../round/money";
 import { type Book, eventsOf, type Part } from "./books";
 import { Overlay, statusEveryMS } from "./overlay";
 import type { Settings } from "./protocol";
@@ -17,7 +18,7 @@ export function showRecord(fragment: string): Promise<never> {
 }
 
 /** Returns undefined unless the round has played all of its book, and still counts. */
-function bookOf({ steps, ending }: LinkedRound): Omit<Book, "last"> | undefined {
+function bookOf({ steps, ending }: RoundRecord): Omit<Book, "last"> | undefined {
   if (ending?.resolution === "refund") return undefined;
   const parts: Part[] = [];
   for (const { incident, presentation } of steps) {
@@ -30,15 +31,15 @@ function bookOf({ steps, ending }: LinkedRound): Omit<Book, "last"> | undefined 
 }
 
 /** Returns what the game's query needs for its replay mode, or undefined if that cannot show the round. */
-export function serveLinked(address: string, round: LinkedRound, settings: Settings) {
+export function serveLinked(address: string, round: RoundRecord, settings: Settings) {
   const book = bookOf(round);
   if (!book) return undefined;
   const { hash } = location; // the game may change it
   const overlay = new Overlay(new Lobby({ lobbyURL: "" }));
   const status = [
     t("replayOf", { number: roundNumberOf(round.round) }),
-    `${t("cost")} ${describeCost(round)}`,
-    round.ending ? `${t("return")} ${describeReturn(round)}` : t("open"),
+    `${t("cost")} ${describeCost(round, moneyOf(round))}`,
+    round.ending ? `${t("return")} ${describeReturn(round.ending, moneyOf(round))}` : t("open"),
   ];
   overlay.showLink(t("details"), () => void showRecord(hash));
   setInterval(() => overlay.showStatus(status, ""), statusEveryMS);

@@ -1,7 +1,7 @@
 // Responds to the calls of a game in its replay mode.
 
 import { type Currency, fractionsOf } from "@edgereel/client/page";
-import { roundNumberOf } from "../play/linked-round";
+import { roundNumberOf } from "../round/money";
 import { type Book, eventsOf, type Part } from "./books";
 import { intercept } from "./intercept";
 import { fromMode, type Settings, toMicros, toMode } from "./protocol";

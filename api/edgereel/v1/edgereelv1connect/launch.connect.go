@@ -205,7 +205,7 @@ type RoundLinkServiceClient interface {
 	// LinkRound returns the URL of a page that shows one round for 15 minutes.
 	LinkRound(context.Context, *v1.LinkRoundRequest) (*v1.LinkRoundResponse, error)
 	// GetLinkedRound returns the round of such a URL. Send the URL's token as the bearer token. It
-	// is valid for no other call.
+	// is valid for no other call. The round's player and staff can also name a round.
 	GetLinkedRound(context.Context, *v1.GetLinkedRoundRequest) (*v1.GetLinkedRoundResponse, error)
 }
 
@@ -220,7 +220,7 @@ type RoundLinkServiceHandler interface {
 	// LinkRound returns the URL of a page that shows one round for 15 minutes.
 	LinkRound(context.Context, *v1.LinkRoundRequest) (*v1.LinkRoundResponse, error)
 	// GetLinkedRound returns the round of such a URL. Send the URL's token as the bearer token. It
-	// is valid for no other call.
+	// is valid for no other call. The round's player and staff can also name a round.
 	GetLinkedRound(context.Context, *v1.GetLinkedRoundRequest) (*v1.GetLinkedRoundResponse, error)
 }
 

@@ -2,6 +2,7 @@ export { type Node, regionMap } from "./nodes.js";
 export { Player, type PlayerConfig } from "./player.js";
 export type { RealityCheck } from "./reality.js";
 export type { Applied, Failure, NotApplied, Options, Result, Unknown } from "./result.js";
+export type { RoundRecord } from "./round.js";
 export type {
   Action,
   FreeRounds,

@@ -2,6 +2,7 @@ import { busyCodes, call } from "./call.js";
 import { type Node, Nodes } from "./nodes.js";
 import { encode } from "./protobuf.js";
 import { type Applied, applied, asNotApplied, type Failure, type NotApplied, type Options, refusal } from "./result.js";
+import { type RoundRecord, readRoundRecord } from "./round.js";
 import {
   type Game,
   type GetJackpotsResponse,
@@ -137,6 +138,11 @@ export class Player {
   ): Promise<Applied<ListPlayerRoundsResponse> | NotApplied> {
     const read = await this.#ask("ListPlayerRounds", { wallet: this.#config.wallet, game, cursor }, options);
     return read.effect === "applied" ? read : asNotApplied(read);
+  }
+
+  /** Returns one of the wallet's rounds with all its steps, and the rules in a language. A demo has none. */
+  round(round: string, language: string, options: Options = {}): Promise<Applied<RoundRecord> | NotApplied> {
+    return readRoundRecord((cursor) => this.#ask("GetLinkedRound", { round, language, cursor }, options));
   }
 
   /** Returns the text of a closed round's proof file. It holds the seed only if the round's session is closed. */

@@ -330,6 +330,7 @@ export interface PlayerRound {
   readonly firstStep?: bigint;
   readonly mode?: string;
   readonly stakeMinor?: bigint;
+  readonly delivery: string;
 }
 
 export interface ListPlayerRoundsResponse {
@@ -388,6 +389,8 @@ export interface RenewResponse {
 
 export interface GetLinkedRoundRequest {
   readonly cursor: string;
+  readonly round: string;
+  readonly language: string;
 }
 
 export interface LinkedStep {
@@ -402,12 +405,19 @@ export interface LinkedStep {
   readonly jackpot?: JackpotPrize;
   readonly roundCappedMinor: bigint;
   readonly incident: boolean;
+  readonly action: number;
+  readonly choice: number;
+  readonly nextActions: number;
+  readonly withoutPlayer: boolean;
+  readonly tierName: string;
+  readonly shardSeq: bigint;
 }
 
 export interface RoundEnding {
   readonly timeMs: bigint;
   readonly paidMinor: bigint;
   readonly resolution: string;
+  readonly delivery: string;
 }
 
 export interface GetLinkedRoundResponse {
@@ -427,6 +437,12 @@ export interface GetLinkedRoundResponse {
   readonly nextCursor: string;
   readonly language: string;
   readonly languageFiles: string[];
+  readonly rulesJson: string;
+  readonly gameName: string;
+  readonly actions: Action[];
+  readonly operator: string;
+  readonly shard: number;
+  readonly firstSeq: bigint;
 }
 
 export interface ErrorDetail {
@@ -776,6 +792,7 @@ export const fields: Record<string, Record<string, string>> = {
     firstStep: "bigint",
     mode: "string",
     stakeMinor: "bigint",
+    delivery: "string",
   },
   ListPlayerRoundsResponse: {
     rounds: "PlayerRound[]",
@@ -823,6 +840,8 @@ export const fields: Record<string, Record<string, string>> = {
   },
   GetLinkedRoundRequest: {
     cursor: "string",
+    round: "string",
+    language: "string",
   },
   LinkedStep: {
     timeMs: "bigint",
@@ -836,11 +855,18 @@ export const fields: Record<string, Record<string, string>> = {
     jackpot: "JackpotPrize?",
     roundCappedMinor: "bigint",
     incident: "boolean",
+    action: "number",
+    choice: "number",
+    nextActions: "number",
+    withoutPlayer: "boolean",
+    tierName: "string",
+    shardSeq: "bigint",
   },
   RoundEnding: {
     timeMs: "bigint",
     paidMinor: "bigint",
     resolution: "string",
+    delivery: "string",
   },
   GetLinkedRoundResponse: {
     round: "string",
@@ -859,6 +885,12 @@ export const fields: Record<string, Record<string, string>> = {
     nextCursor: "string",
     language: "string",
     languageFiles: "string[]",
+    rulesJson: "string",
+    gameName: "string",
+    actions: "Action[]",
+    operator: "string",
+    shard: "number",
+    firstSeq: "bigint",
   },
   ErrorDetail: {
     effect: "number",

@@ -69,7 +69,7 @@ export function fromFrame<P extends Procedure>(procedure: P, answer: Answer | un
  * Decodes JSON as a schema type. It ignores unknown fields, which newer nodes may send, and throws if a
  * required message is missing.
  */
-function decode(type: string, json: unknown): unknown {
+export function decode(type: string, json: unknown): unknown {
   if (type.endsWith("[]")) return ((json ?? []) as unknown[]).map((item) => decode(type.slice(0, -2), item));
   if (type.endsWith("?")) return json ? decode(type.slice(0, -1), json) : undefined;
   switch (type) {

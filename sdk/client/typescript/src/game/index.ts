@@ -5,4 +5,4 @@ export { type AutoplayEnd, type AutoplayLimits, Controls, type Purchase, type Wa
 export { RoundHistory } from "./history.js";
 export { type GameMessage, Lobby, type LobbyMessage } from "./lobby.js";
 export { Pots } from "./pots.js";
-export { type Choice, choicesOf, type Label, loadRules, modeLabel, payOf, type Rules } from "./rules.js";
+export { type Choice, choicesOf, type Label, loadRules, modeLabel, parseRules, payOf, type Rules } from "./rules.js";

@@ -39,9 +39,13 @@ export async function loadRules(
   const { player, session, game, language } = launched;
   const digest = (session.openRound ?? session.last ?? launched).moduleDigest || game.digest;
   const read = await player.rules(digest, language, options);
-  if (read.effect !== "applied") return read;
-  if (!read.value) return applied(undefined);
-  const { pay_table: payTable = [], lines = [], ...texts } = JSON.parse(read.value);
+  return read.effect === "applied" ? applied(parseRules(read.value, language)) : read;
+}
+
+/** Parses the rules that a node has returned for a language. It returns undefined for "". */
+export function parseRules(json: string, language: string): Rules | undefined {
+  if (!json) return undefined;
+  const { pay_table: payTable = [], lines = [], ...texts } = JSON.parse(json);
   for (const key of ["symbols", "features", "modes", "actions"]) texts[key] = new Map(Object.entries(texts[key] ?? {}));
   const percent = new Intl.NumberFormat(localesOf(language), { style: "percent", maximumFractionDigits: 4 });
   const format = (part: Part) => {
@@ -51,7 +55,7 @@ export async function loadRules(
   for (const section of texts.sections ?? []) {
     if (section.parts) section.paragraphs = section.parts.map((parts: Part[]) => parts.map(format).join(""));
   }
-  return applied({ ...texts, payTable, lines });
+  return { ...texts, payTable, lines };
 }
 
 /** Returns what an entry of the pay table wins at a stake. */
@@ -65,7 +69,11 @@ export function modeLabel(rules: Rules | undefined, mode: string): Label {
 }
 
 /** Returns a named button for each way to continue an open round. Without rules, the manifest names them. */
-export function choicesOf(game: Game, round: Round | undefined, rules: Rules | undefined): Choice[] {
+export function choicesOf(
+  game: Pick<Game, "actions">,
+  round: Pick<Round, "nextActions"> | undefined,
+  rules: Rules | undefined,
+): Choice[] {
   return actionsOf(game, round).flatMap(({ id: action, name, choices }): Choice[] => {
     const { label = name, description, choices: named } = rules?.actions.get(name) ?? {};
     const labels = named ?? Array.from({ length: choices }, (_, i) => ({ label: `${label} ${i + 1}` }));

@@ -64,7 +64,7 @@ export function freeBet(
 }
 
 /** Returns the actions that an open round offers. A canary release may offer one that `game` does not declare. */
-export function actionsOf(game: Game, round: Round | undefined): Action[] {
+export function actionsOf(game: Pick<Game, "actions">, round: Pick<Round, "nextActions"> | undefined): Action[] {
   return [...Array(32).keys()]
     .filter((id) => (round?.nextActions ?? 0) & (1 << id))
     .map((id) => game.actions.find((action) => action.id === id) ?? { id, name: `action ${id}`, choices: 0 });
