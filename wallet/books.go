@@ -123,7 +123,7 @@ func (s *Shard) post(postings ...posting) error {
 			return refuse(CodeOverflow, "an account would overflow 64 bits")
 		}
 		if p.account != nil && after[i] < 0 {
-			return refuse(CodeInsufficientFunds, "the balance is %d", p.account.balance)
+			return refuse(CodeInsufficientFunds, "the balance is %s", p.account.currency.Text(p.account.balance))
 		}
 	}
 	if sum != 0 {

@@ -64,10 +64,10 @@ func (s *Shard) checkCash(o *Cash) (*account, error) {
 		return nil, refuse(CodeInvalid, "an approver's name may have at most %d bytes", maxOriginBytes)
 	}
 	if o.AmountMinor <= 0 {
-		return nil, refuse(CodeInvalid, "the amount is %d; it must be at least 1", o.AmountMinor)
+		return nil, refuse(CodeInvalid, "the amount is %s; it must be positive", a.currency.Text(o.AmountMinor))
 	}
 	if s.version >= versionFair && o.AmountMinor > maxCashMinor {
-		return nil, refuse(CodeInvalid, "the amount is %d; one operation moves at most %d", o.AmountMinor, int64(maxCashMinor))
+		return nil, refuse(CodeInvalid, "the amount is %s; one operation moves at most %s", a.currency.Text(o.AmountMinor), a.currency.Text(maxCashMinor))
 	}
 	if a.currency.Code != o.Currency {
 		return nil, refuse(CodeWrongCurrency, "the wallet holds %s, not %q", a.currency.Code, o.Currency)
@@ -129,7 +129,7 @@ func (o *Withdraw) apply(s *Shard) (*Result, error) {
 		return nil, err
 	}
 	if a.balance < o.AmountMinor {
-		return nil, refuse(CodeInsufficientFunds, "the balance is %d", a.balance)
+		return nil, refuse(CodeInsufficientFunds, "the balance is %s", a.currency.Text(a.balance))
 	}
 	if err := s.checkUnreserved(a, o.AmountMinor); err != nil {
 		return nil, err

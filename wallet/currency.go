@@ -3,6 +3,8 @@ package wallet
 import (
 	"cmp"
 	"slices"
+	"strconv"
+	"strings"
 )
 
 // versionCurrencies is the first ledger version in which operators have currencies of their own.
@@ -14,6 +16,22 @@ type Currency struct {
 	Code     string
 	Exponent uint8
 }
+
+// Decimal writes minor units as a decimal number of major units.
+func (c Currency) Decimal(minor int64) string {
+	digits, negative := strings.CutPrefix(strconv.FormatInt(minor, 10), "-")
+	if places := int(c.Exponent); places > 0 {
+		digits = strings.Repeat("0", max(places+1-len(digits), 0)) + digits
+		digits = digits[:len(digits)-places] + "." + digits[len(digits)-places:]
+	}
+	if negative {
+		digits = "-" + digits
+	}
+	return digits
+}
+
+// Text writes minor units for a message, such as "12.50 EUR".
+func (c Currency) Text(minor int64) string { return c.Decimal(minor) + " " + c.Code }
 
 // LookUpCurrency finds an ISO 4217 currency. [Operator.Currency] also finds the added ones.
 func LookUpCurrency(code string) (Currency, bool) { return builtInAt(code, Version) }

@@ -107,9 +107,9 @@ func (s *Shard) checkSettled(a *account) error {
 	}
 	switch {
 	case a.balance != 0:
-		return inUse("has a balance of %d minor units: withdraw it", a.balance)
+		return inUse("has a balance of %s: withdraw it", a.currency.Text(a.balance))
 	case a.debt != 0:
-		return inUse("has a debt of %d minor units: collect it, or write it off with a correction", a.debt)
+		return inUse("has a debt of %s: collect it, or write it off with a correction", a.currency.Text(a.debt))
 	case a.seamless() && len(outboxOf(a).items) != 0:
 		return inUse("has %s in its outbox: wait until the casino acknowledges it, or settle it", outboxOf(a).items[0].ItemID)
 	}

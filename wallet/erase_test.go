@@ -35,7 +35,7 @@ func TestCloseWallet_NeedsASettledWallet(t *testing.T) {
 	inUse("withdraw it", deposit(id, "in", 10))
 	w.session(id, "k", "lines")
 	inUse("open round", w.play(spin(id, 1, 1, 10), outcome{next: 1}))
-	inUse("debt of 10", w.play(further(id, 1, 2), outcome{}), reverse(id, "back", "in"))
+	inUse("debt of 0.10 EUR", w.play(further(id, 1, 2), outcome{}), reverse(id, "back", "in"))
 	inUse("cancel the grant", deposit(id, "repaid", 10), freeRounds(w, id))
 	w.pass(hourMS)
 	inUse("repeat or cancel", &wallet.UndonePayment{Payment: wallet.Payment{Kind: wallet.KindDeposit, Cash: cash(id, "undone", 5)}, Epoch: 1, Seq: 99})

@@ -58,7 +58,7 @@ func (s *Shard) checkFreeRound(a *account, game string, mode Mode, req *PlayRequ
 	case !slices.Contains(g.Games, game):
 		return refuse(CodeNoFreeRounds, "grant %q is not for game %q", g.GrantID, game)
 	case req.StakeMinor != g.StakeMinor:
-		return refuse(CodeNoFreeRounds, "grant %q is for a stake of %d, not %d", g.GrantID, g.StakeMinor, req.StakeMinor)
+		return refuse(CodeNoFreeRounds, "grant %q is for a stake of %s, not %s", g.GrantID, a.currency.Text(g.StakeMinor), a.currency.Text(req.StakeMinor))
 	case mode.CostX100 != plainCostX100:
 		return refuse(CodeNoFreeRounds, "mode %q does not cost exactly one stake, so it cannot be played for free", mode.Name)
 	}

@@ -81,7 +81,7 @@ func (o *GrantTerms) checkBounds() error {
 	case o.Rounds == 0 || o.Rounds > maxGrantRounds:
 		return refuse(CodeInvalid, "the grant has %d rounds; it must have 1 to %d", o.Rounds, maxGrantRounds)
 	case o.StakeMinor <= 0 || o.StakeMinor > maxCashMinor/int64(o.Rounds):
-		return refuse(CodeBadStake, "the stake is %d; it must be 1 to %d", o.StakeMinor, maxCashMinor/int64(o.Rounds))
+		return refuse(CodeBadStake, "the stake is %d minor units; it must be 1 to %d", o.StakeMinor, maxCashMinor/int64(o.Rounds))
 	case o.MaxWinMinor < 0:
 		return refuse(CodeInvalid, "the maximum win must not be negative")
 	}
@@ -129,10 +129,10 @@ func (o *GrantFreeRounds) checkPlayable(s *Shard, a *account) error {
 		case !offered:
 			return notOffered(name, a.currency.Code)
 		case !offer.allowsCost(o.StakeMinor):
-			return refuse(CodeStakeLimit, "the stake is %d; a round of game %q may cost at most %d", o.StakeMinor, name, offer.Bets.MaxRoundCostMinor)
+			return refuse(CodeStakeLimit, "the stake is %s; a round of game %q may cost at most %s", a.currency.Text(o.StakeMinor), name, a.currency.Text(offer.Bets.MaxRoundCostMinor))
 		}
 		if least, greatest := s.stakes(&g.release, a); o.StakeMinor < least || o.StakeMinor > greatest {
-			return refuse(CodeStakeLimit, "the stake is %d; game %q takes %d to %d", o.StakeMinor, name, least, greatest)
+			return refuse(CodeStakeLimit, "the stake is %s; game %q takes %s to %s", a.currency.Text(o.StakeMinor), name, a.currency.Text(least), a.currency.Text(greatest))
 		}
 	}
 	return a.blocked(BlockedPlay, s.ClockMS())

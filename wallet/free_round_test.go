@@ -56,6 +56,11 @@ func TestGrant_Refusals(t *testing.T) {
 		test.change(o)
 		w.refused(wallet.NotApplied, test.code, o)
 	}
+	low := w.grantOp(id, "new")
+	low.StakeMinor = 5
+	if got, want := w.one(low).Detail, `the stake is 0.05 EUR; game "lines" takes 0.10 EUR to 100.00 EUR`; got != want {
+		t.Errorf("the refusal says %q, want %q", got, want)
+	}
 }
 
 func TestGrant_IsBoundedAndNeverRepeated(t *testing.T) {

@@ -111,9 +111,9 @@ func (s *Shard) checkOffer(a *account, game string, mode Mode, req *PlayRequest,
 	case !offer.AllowsMode(mode.Name, mode.CostX100):
 		return refuse(CodeNotOffered, "the operator does not offer mode %q of game %q", mode.Name, game)
 	case !offer.allowsCost(costMinor):
-		return refuse(CodeStakeLimit, "the round costs %d; the limit is %d", costMinor, offer.Bets.MaxRoundCostMinor)
+		return refuse(CodeStakeLimit, "the round costs %s; the limit is %s", a.currency.Text(costMinor), a.currency.Text(offer.Bets.MaxRoundCostMinor))
 	case len(levels) > 0 && req.GrantID == "" && !slices.Contains(levels, req.StakeMinor):
-		return refuse(CodeStakeLimit, "the stake is %d; the bet levels are %v", req.StakeMinor, levels)
+		return refuse(CodeStakeLimit, "the stake is %s; the bet levels are %v in minor units", a.currency.Text(req.StakeMinor), levels)
 	}
 	return nil
 }

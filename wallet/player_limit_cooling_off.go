@@ -176,7 +176,7 @@ func (s *Shard) checkPlayerLimits(a *account, costMinor int64) error {
 			resumeMS = v.allowsFromMS(nowMS, resumeMS, costMinor, a.atStake())
 		}
 	}
-	refusal := hit.refusal(costMinor, a.currency.Code)
+	refusal := hit.refusal(costMinor, a.currency)
 	if resumeMS != math.MaxInt64 {
 		refusal.Resume.AtMS = resumeMS
 		refusal.Detail += "; play can resume at " + formatTime(resumeMS)
@@ -184,18 +184,18 @@ func (s *Shard) checkPlayerLimits(a *account, costMinor int64) error {
 	return refusal
 }
 
-func (v *LimitView) refusal(costMinor int64, currency string) (refusal *Refusal) {
+func (v *LimitView) refusal(costMinor int64, currency Currency) (refusal *Refusal) {
 	name := v.Kind.String()
 	switch {
 	case v.LimitedIn != "":
 		name = "other_currency"
-		refusal = refuse(CodeLossLimit, "the player has a loss limit in %s, and needs one in %s to play in that currency", v.LimitedIn, currency)
+		refusal = refuse(CodeLossLimit, "the player has a loss limit in %s, and needs one in %s to play in that currency", v.LimitedIn, currency.Code)
 	case v.Kind == SessionTime:
 		refusal = refuse(CodeTimeLimit, "the %s limit of %d ms is reached", name, v.Value)
 	case v.Kind == StakeCap:
-		refusal = refuse(CodeStakeLimit, "the round costs %d; the player's own cap is %d", costMinor, v.Value)
+		refusal = refuse(CodeStakeLimit, "the round costs %s; the player's own cap is %s", currency.Text(costMinor), currency.Text(v.Value))
 	default:
-		refusal = refuse(CodeLossLimit, "the round costs %d, and %d of the %s limit of %d is used", costMinor, v.Used, name, v.Value)
+		refusal = refuse(CodeLossLimit, "the round costs %s, and %s of the %s limit of %s is used", currency.Text(costMinor), currency.Text(v.Used), name, currency.Text(v.Value))
 	}
 	refusal.Resume = &Resume{Limit: name}
 	return refusal

@@ -194,7 +194,7 @@ func (o *SetLimits) check(s *Shard, a *account) error {
 func (c LimitChange) check(rules *JurisdictionRules) error {
 	switch {
 	case c.Kind >= allKinds || c.Value < 0 || c.Value > maxCashMinor:
-		return refuse(CodeInvalid, "the %s limit is %d; it must be 0 to %d", c.Kind, c.Value, int64(maxCashMinor))
+		return refuse(CodeInvalid, "the %s limit is %d; it must be 0 to %d, in minor units or milliseconds", c.Kind, c.Value, int64(maxCashMinor))
 	case c.Kind == SessionTime && c.Value > maxSessionTimeMS:
 		return refuse(CodeInvalid, "the %s limit may be at most 24 hours", c.Kind)
 	case c.Kind == RealityCheckInterval:
@@ -205,7 +205,7 @@ func (c LimitChange) check(rules *JurisdictionRules) error {
 
 func (s *Shard) checkConfirmation(l Limit, c LimitChange) error {
 	if l.final() != c.Value {
-		return refuse(CodeNoIncreaseDue, "no change of the %s limit to %d is pending", c.Kind, c.Value)
+		return refuse(CodeNoIncreaseDue, "no change of the %s limit to that value is pending", c.Kind)
 	}
 	if dueMS := s.limitView(c.Kind, l).PendingAtMS; dueMS > s.ClockMS() {
 		refusal := refuse(CodeNoIncreaseDue, "the change of the %s limit can be confirmed from %s", c.Kind, formatTime(dueMS))

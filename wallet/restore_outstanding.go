@@ -88,7 +88,8 @@ func (s *Shard) reservedMinor(a *account) (sum int64) {
 // checkUnreserved refuses a stake or a withdrawal that needs money which has already left.
 func (s *Shard) checkUnreserved(a *account, amountMinor int64) error {
 	if reserved := s.reservedMinor(a); reserved != 0 && amountMinor > max(a.balance-reserved, 0) {
-		return refuse(CodeInsufficientFunds, "the balance is %d, and %d is reserved until the operator repeats or cancels the payments that a restore has undone", a.balance, reserved)
+		return refuse(CodeInsufficientFunds, "the balance is %s, and %s is reserved until the operator repeats or cancels the payments that a restore has undone",
+			a.currency.Text(a.balance), a.currency.Text(reserved))
 	}
 	return nil
 }

@@ -170,9 +170,9 @@ func (s *Shard) prepareRound(ev *Evaluation, a *account, ses *session, req *Play
 	case !ok:
 		return refuse(CodeUnknownMode, "game %q has no mode %q", ses.game, req.Mode)
 	case req.StakeMinor <= 0:
-		return refuse(CodeBadStake, "the stake is %d; it must be at least 1", req.StakeMinor)
+		return refuse(CodeBadStake, "the stake is %s; it must be positive", a.currency.Text(req.StakeMinor))
 	case req.StakeMinor < least || req.StakeMinor > greatest:
-		return refuse(CodeStakeLimit, "the stake is %d; the game takes %d to %d", req.StakeMinor, least, greatest)
+		return refuse(CodeStakeLimit, "the stake is %s; the game takes %s to %s", a.currency.Text(req.StakeMinor), a.currency.Text(least), a.currency.Text(greatest))
 	case ses.rounds >= sessionRounds || s.age(ses.openedMS) >= sessionAgeMS:
 		return refuse(CodeSessionExpired, "the session's seed is due for rotation: close it and open a new one")
 	case s.endedByBreak(a, ses):

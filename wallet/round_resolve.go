@@ -90,7 +90,7 @@ func (o *Resolve) apply(s *Shard) (*Result, error) {
 		due, other, postedMinor = other, due, r.win.minor
 	}
 	if s.isSound(ses) && due.less(other) {
-		return nil, refuse(CodeInvalid, "round %s must pay the greater of its cost and its win, %d: choose the other resolution, or play it on", Ref{o.Wallet, o.Round}, other.minor)
+		return nil, refuse(CodeInvalid, "round %s must pay the greater of its cost and its win, %s: choose the other resolution, or play it on", Ref{o.Wallet, o.Round}, a.currency.Text(other.minor))
 	}
 	res := s.walletResult(a)
 	res.Game, res.Session, res.Round, res.Jackpot = ses.game, ses.number, r.number, r.jackpot

@@ -53,7 +53,7 @@ func (s *Shard) checkFunds(ev *Evaluation, a *account, req *PlayRequest, costMin
 	case req.Debit != Debit{}:
 		return refuse(CodeInvalid, "wallet %s is not seamless", a.id)
 	case costMinor > a.balance:
-		return refuse(CodeInsufficientFunds, "the round costs %d, the balance is %d", costMinor, a.balance)
+		return refuse(CodeInsufficientFunds, "the round costs %s, the balance is %s", a.currency.Text(costMinor), a.currency.Text(a.balance))
 	default:
 		return s.checkUnreserved(a, costMinor)
 	}

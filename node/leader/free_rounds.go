@@ -23,10 +23,12 @@ func (s *Service) grantFreeRounds(ctx context.Context, call *Call, req *edgereel
 		},
 	}
 	var games []wallet.Catalogue
+	var currency wallet.Currency
 	res, err := s.commitKeyed(ctx, call, id, op, func(sh *wallet.Shard) (*wallet.Result, error) {
 		games = modulesFor(sh, op.Operator)
+		_, currency, _ = sh.Owner(id)
 		return sh.DecidedCash(op)
-	}, func() (wallet.Op, error) { return op, s.checkStakeMultiple(games, &op.GrantTerms) })
+	}, func() (wallet.Op, error) { return op, s.checkStakeMultiple(games, &op.GrantTerms, currency) })
 	if err != nil {
 		return nil, err
 	}
@@ -47,14 +49,14 @@ func modulesFor(sh *wallet.Shard, operator string) []wallet.Catalogue {
 
 // checkStakeMultiple refuses a stake that one of the grant's games would reject. The ledger
 // cannot check this, because only a loaded module has the manifest.
-func (s *Service) checkStakeMultiple(games []wallet.Catalogue, terms *wallet.GrantTerms) error {
+func (s *Service) checkStakeMultiple(games []wallet.Catalogue, terms *wallet.GrantTerms, currency wallet.Currency) error {
 	for _, g := range games {
 		if !slices.Contains(terms.Games, g.Game) {
 			continue
 		}
 		if module := s.cfg.Modules.Game(g.Digest); module != nil {
 			if multiple := module.Manifest().StakeMultipleMinor; multiple > 0 && terms.StakeMinor%multiple != 0 {
-				return refuse(wallet.CodeBadStake, "the stake is %d; game %q takes multiples of %d", terms.StakeMinor, g.Game, multiple)
+				return refuse(wallet.CodeBadStake, "the stake is %s; game %q takes multiples of %s", currency.Text(terms.StakeMinor), g.Game, currency.Text(multiple))
 			}
 		}
 	}

@@ -51,7 +51,7 @@ func explainAccepted(v *wallet.View, attempt *wallet.Attempt) string {
 	return fmt.Sprintf("A round for %s passes the checks.", moneytext.Of(attempt.PriceMinor, v.Currency))
 }
 
-// explainRefusal rewords the usual refusals, whose own texts count in minor units and milliseconds.
+// explainRefusal rewords the usual refusals, whose own texts are written for developers.
 func explainRefusal(v *wallet.View, attempt *wallet.Attempt, refusal *wallet.Refusal) (text string) {
 	money := func(minor int64) string { return moneytext.Of(minor, v.Currency) }
 	costs := "The cheapest round costs " + money(attempt.PriceMinor)

@@ -109,7 +109,7 @@ func admit(ctx context.Context, modules Modules, req *wallet.PlayRequest, ev *wa
 		return nil, refusal(wallet.CodeActionNotAllowed, err)
 	}
 	if unit := module.Manifest().StakeMultipleMinor; opens(ev) && ev.StakeMinor%unit != 0 {
-		return nil, refusal(wallet.CodeBadStake, fmt.Errorf("the stake is %d; the game takes multiples of %d", ev.StakeMinor, unit))
+		return nil, refusal(wallet.CodeBadStake, fmt.Errorf("the stake is %d minor units; the game takes multiples of %d", ev.StakeMinor, unit))
 	}
 	for _, mode := range module.Manifest().Modes {
 		if mode.ID == ev.ModeID && opens(ev) {

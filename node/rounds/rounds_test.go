@@ -181,7 +181,7 @@ func TestEvaluate_NotAsked(t *testing.T) {
 	_, err := f.evaluate(t, never)
 	refusedAction(t, err)
 	f.req.Action, f.ev.StakeMinor = 0, 7
-	const says = "not_applied: bad_stake: the stake is 7; the game takes multiples of 10"
+	const says = "not_applied: bad_stake: the stake is 7 minor units; the game takes multiples of 10"
 	if _, err := f.evaluate(t, never); err == nil || err.Error() != says {
 		t.Errorf("a stake of 7 gives %v, want %s", err, says)
 	}

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/edgereel/edgereel/wallet"
+	"github.com/edgereel/edgereel/wallet/moneytext"
 )
 
 // ErrNotOpen means that a report is from another cluster than the one that [Book.Open] was given.
@@ -143,13 +144,13 @@ func (b Book) Adjust(from, to PotID, amountMinor, nowMS int64) (Book, error) {
 	source, target := b.Pot(from), b.Pot(to)
 	switch {
 	case amountMinor < 1 || amountMinor > wallet.MaxPrizeMinor:
-		return b, fmt.Errorf("the amount is %d; it must be 1 to %d", amountMinor, int64(wallet.MaxPrizeMinor))
+		return b, fmt.Errorf("the amount is %d minor units; it must be 1 to %d", amountMinor, int64(wallet.MaxPrizeMinor))
 	case from == to:
 		return b, errors.New("an adjustment needs one pot, or two different ones")
 	case takes && gives && (from.Operator != to.Operator || from.Currency != to.Currency):
 		return b, errors.New("both pots must have the same operator and currency")
 	case takes && amountMinor > source.FundMinor():
-		return b, fmt.Errorf("pot %s holds only %d minor units beyond its seed", from, source.FundMinor())
+		return b, fmt.Errorf("pot %s holds only %s beyond its seed", from, moneytext.OfCode(source.FundMinor(), from.Currency))
 	case target.AddedMinor+amountMinor > maxAddedMinor:
 		return b, fmt.Errorf("the total of pot %s could overflow 64 bits", to)
 	}

@@ -4,29 +4,17 @@ package moneytext
 import (
 	"encoding/json"
 	"fmt"
-	"strconv"
-	"strings"
 
 	"github.com/edgereel/edgereel/wallet"
 )
 
 // Decimal writes minor units as a decimal number of major units.
 func Decimal(minor int64, exponent uint8) json.Number {
-	digits, negative := strings.CutPrefix(strconv.FormatInt(minor, 10), "-")
-	if places := int(exponent); places > 0 {
-		digits = strings.Repeat("0", max(places+1-len(digits), 0)) + digits
-		digits = digits[:len(digits)-places] + "." + digits[len(digits)-places:]
-	}
-	if negative {
-		digits = "-" + digits
-	}
-	return json.Number(digits)
+	return json.Number(wallet.Currency{Exponent: exponent}.Decimal(minor))
 }
 
 // Of returns a text such as "12.50 EUR".
-func Of(minor int64, currency wallet.Currency) string {
-	return string(Decimal(minor, currency.Exponent)) + " " + currency.Code
-}
+func Of(minor int64, currency wallet.Currency) string { return currency.Text(minor) }
 
 // OfCode is like [Of], for a caller that knows only the currency's code. It shows minor units if
 // the currency is an operator's own.
