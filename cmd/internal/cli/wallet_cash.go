@@ -3,10 +3,13 @@ package cli
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
+	"github.com/edgereel/edgereel/node/seamless/sandbox"
 )
 
 // cashFlags are the flags shared by wallet deposit, withdraw, reverse and chargeback.
@@ -15,6 +18,10 @@ type cashFlags struct {
 	Wallet      string `arg:"" help:"Wallet id, or the name of a player in the cluster file."`
 	Transaction string `help:"Your id for this transaction. It is the idempotency key: retrying with the same id is safe." required:"" placeholder:"ID"`
 	Reason      string `help:"Reason to record in the ledger." required:"" placeholder:"TEXT"`
+
+	// file is set by book. inSandbox is true if the payment went to the sandbox wallet of dev.
+	file      *clusterfile.File
+	inSandbox bool
 }
 
 // sumFlags specify an amount of money.
@@ -72,7 +79,8 @@ Examples:
 `
 
 func (*walletDeposit) Help() string {
-	return `Moves money from the operator's cash account to a wallet.` + cashExits +
+	return `Moves money from the operator's cash account to a wallet. Under dev --seamless, it
+tops up a demo player at the sandbox casino. Any other seamless wallet refuses it.` + cashExits +
 		`  edgereel wallet deposit 00f3a1… --amount 5000 --transaction bank-771 --reason "transfer 771"`
 }
 
@@ -91,9 +99,16 @@ it will be rejected when it does.` + cashExits +
 // Run sends the deposit.
 func (w *walletDeposit) Run(ctx context.Context, std *streams) error {
 	return w.book(ctx, std, &w.sumFlags, func(o *client.Operator) (*edgereelv1.CashResponse, error) {
-		return o.Deposit(ctx, &edgereelv1.DepositRequest{
+		res, err := o.Deposit(ctx, &edgereelv1.DepositRequest{
 			Wallet: w.Wallet, TransactionId: w.Transaction, AmountMinor: w.Amount, Currency: w.Currency, Reason: w.Reason,
 		})
+		demo := slices.IndexFunc(w.file.Players, func(p clusterfile.Player) bool { return p.Wallet == w.Wallet })
+		if w.inSandbox = client.CodeOf(err) == "seamless_wallet" && w.file.Sandbox.URL != "" && demo >= 0; !w.inSandbox {
+			return res, err
+		}
+		topUp := sandbox.TopUp{TransactionID: w.Transaction, Player: w.file.Players[demo].Player, Currency: w.Currency, AmountMinor: w.Amount}
+		balanceMinor, repeat, err := topUp.Send(ctx, w.file.Sandbox.URL, w.file.Sandbox.Key)
+		return &edgereelv1.CashResponse{BalanceMinor: balanceMinor, Repeat: repeat}, err
 	})
 }
 
@@ -125,7 +140,7 @@ func (c *cashFlags) book(ctx context.Context, std *streams, sum *sumFlags, send 
 		return err
 	}
 	defer closeClient(conn)
-	c.Wallet = file.Wallet(c.Wallet)
+	c.file, c.Wallet = file, file.Wallet(c.Wallet)
 	operator := conn.Operator(file.OperatorToken)
 	res, err := send(operator)
 	if err != nil {
@@ -148,6 +163,8 @@ func (c *cashFlags) book(ctx context.Context, std *streams, sum *sumFlags, send 
 		text = fmt.Sprintf("%s was in the ledger already: %sthe balance was %s after it and is %s now", report.Transaction, moved, money(report.BalanceMinor), money(report.BalanceNowMinor))
 	}
 	switch {
+	case c.inSandbox:
+		text = fmt.Sprintf("%s is booked at the sandbox casino: %sthe balance is %s", report.Transaction, moved, money(report.BalanceNowMinor))
 	case report.Tombstone:
 		text += "; the original is not in the ledger, and will be refused if it arrives"
 	case report.ShortfallMinor != 0:

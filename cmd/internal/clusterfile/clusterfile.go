@@ -50,6 +50,8 @@ type File struct {
 	// its private key. A relative path is resolved as for CA.
 	Studio    string `json:"studio,omitempty"`
 	StudioKey string `json:"studio_key,omitempty"`
+	// Sandbox is set only by `edgereel dev --seamless`.
+	Sandbox Sandbox `json:"sandbox_wallet,omitzero"`
 
 	// Path is where the file was read from.
 	Path string `json:"-"`
@@ -67,6 +69,12 @@ type Node struct {
 	Admin  string `json:"admin"`
 	// Edge marks a node that should not get an administrator's token.
 	Edge bool `json:"edge,omitempty"`
+}
+
+// Sandbox is the casino's wallet server with play money, which has the demo players' balances.
+type Sandbox struct {
+	URL string `json:"url"`
+	Key string `json:"key"`
 }
 
 // Player is a demo player with a funded wallet.

@@ -153,7 +153,10 @@ func (c *cluster) writeFile() error {
 			Node: s.node, Region: s.region, PID: c.nodes[i].pid, API: c.l.network.reach[i], Admin: c.l.admin(i),
 		})
 	}
-	asOperator := clusterfile.File{CA: c.file.CA, Nodes: c.file.Nodes, Players: c.file.Players, OperatorToken: c.operatorOnlyToken}
+	if c.brand() == seamlessOperatorID {
+		c.file.Sandbox = clusterfile.Sandbox{URL: c.casino.url, Key: c.casino.key}
+	}
+	asOperator := clusterfile.File{CA: c.file.CA, Nodes: c.file.Nodes, Players: c.file.Players, OperatorToken: c.operatorOnlyToken, Sandbox: c.file.Sandbox}
 	if err := clusterfile.Write(c.l.operatorFile(), &asOperator); err != nil {
 		return err
 	}

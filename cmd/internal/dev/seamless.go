@@ -32,10 +32,10 @@ const (
 
 // sandboxWallet is the casino's wallet server. It runs in this process, so it outlives any node.
 type sandboxWallet struct {
-	dir, url string
-	books    *sandbox.Stored
-	server   *http.Server
-	work     sync.WaitGroup
+	dir, url, key string
+	books         *sandbox.Stored
+	server        *http.Server
+	work          sync.WaitGroup
 }
 
 // startSandbox returns nil unless the wallet is wanted or an earlier run has used it. In that
@@ -60,8 +60,8 @@ func startSandbox(ctx context.Context, dataDir string, wanted bool) (*sandboxWal
 
 // openBooks also writes the files from which scripts read the URL, the key and the tokens.
 func (s *sandboxWallet) openBooks() (err error) {
-	key := rand.Text()
-	w, files := sandbox.New(key), map[string]string{"url": s.url, "key": key}
+	s.key = rand.Text()
+	w, files := sandbox.New(s.key), map[string]string{"url": s.url, "key": s.key}
 	for _, site := range sites {
 		files[site.player+".token"] = w.Deposit(site.player, sandbox.Euro(), fundingMinor)
 	}

@@ -70,7 +70,9 @@ func (w *Wallet) replay(journal []byte) error {
 			return err
 		}
 		req := &pam.Request{Type: e.Type, TransactionID: e.TransactionID, RoundID: e.RoundID, GameID: e.Game, Currency: e.Currency.Code, Time: e.Time}
-		if a := w.accounts[Token(e.Player, e.Currency.Code)]; a == nil || w.book(a, req, e.AmountMinor, e.Prize) != "" {
+		if a := w.accounts[Token(e.Player, e.Currency.Code)]; a != nil && e.Type == typeTopUp {
+			w.topUp(a, e)
+		} else if a == nil || w.book(a, req, e.AmountMinor, e.Prize) != "" {
 			return fmt.Errorf("transaction %q cannot be booked again", e.TransactionID)
 		}
 	}
@@ -79,6 +81,10 @@ func (w *Wallet) replay(journal []byte) error {
 
 // ServeHTTP responds only after the files have the transaction.
 func (s *Stored) ServeHTTP(out http.ResponseWriter, r *http.Request) {
+	if r.Method == http.MethodPost && r.URL.Path == topUpPath {
+		s.serveTopUp(out, r)
+		return
+	}
 	held := httptest.NewRecorder()
 	s.wallet.ServeHTTP(held, r)
 	if err := s.save(); err != nil {
@@ -98,14 +104,19 @@ func (s *Stored) save() error {
 	s.wallet.mu.Unlock()
 	s.saved += len(entries)
 	for _, e := range entries {
-		if s.failed == nil {
-			s.failed = json.NewEncoder(s.journal).Encode(e)
-		}
+		s.record(e)
 	}
 	if s.failed == nil {
 		s.failed = csvtext.NewWriter(s.export).WriteAll(csvRows(entries))
 	}
 	return s.failed
+}
+
+// record appends to the journal. The caller holds s.mu.
+func (s *Stored) record(e Entry) {
+	if s.failed == nil {
+		s.failed = json.NewEncoder(s.journal).Encode(e)
+	}
 }
 
 // Close closes the files. Later transactions fail.

@@ -51,13 +51,14 @@ type Wallet struct {
 	accounts map[string]*session
 	rounds   map[string]map[string]Entry
 	entries  []Entry
+	topUps   map[string]TopUp
 	requests int
 	strict   bool
 }
 
 // New returns a wallet without accounts that requires a bearer key.
 func New(key string) *Wallet {
-	return &Wallet{key: key, accounts: map[string]*session{}, rounds: map[string]map[string]Entry{}}
+	return &Wallet{key: key, accounts: map[string]*session{}, rounds: map[string]map[string]Entry{}, topUps: map[string]TopUp{}}
 }
 
 // Token returns the token of a player's account in a currency.
