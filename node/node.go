@@ -23,6 +23,7 @@ import (
 	"github.com/edgereel/edgereel/node/backup/fence"
 	"github.com/edgereel/edgereel/node/backup/predecessor"
 	"github.com/edgereel/edgereel/node/backup/shipper"
+	"github.com/edgereel/edgereel/node/brands"
 	"github.com/edgereel/edgereel/node/cluster/healthpoll"
 	"github.com/edgereel/edgereel/node/cluster/members"
 	"github.com/edgereel/edgereel/node/cluster/monitor"
@@ -108,6 +109,7 @@ type Node struct {
 	digestLog       *digests.AuditLog
 	alarms          *alarms.Service
 	secrecy         *review.Secrecy
+	frontEnds       *brands.FrontEnds
 	pots            *jackpots.Service
 	rebalance       *rebalance.Service
 	monitor         *monitor.Monitor

@@ -20,7 +20,7 @@ func (n *Node) startBrands() *brands.Store {
 	store := &brands.Store{
 		Cluster: n.cfg.Cluster, IsCopy: n.isCopy, AreaEpoch: n.fence.AreaEpoch, Node: n.cfg.Node, Registry: n.registry, InShards: n.profilesInShards, Configured: n.cfg.Operators, Now: n.clock.Now,
 		MaxStakeMinor: n.cfg.Limits.MaxStakeMinor, Stakes: catalog.StakeLimits(n.cfg.Limits), Returns: n.bestReturns(),
-		RecountPots: n.pots.Recount, InReplicas: n.profileInReplicas, Placement: n.newestPlacement, FrontEnds: &brands.FrontEnds{Open: n.blobs.Open},
+		RecountPots: n.pots.Recount, InReplicas: n.profileInReplicas, Placement: n.newestPlacement, FrontEnds: n.frontEnds,
 		AwaitPinned: n.distribution().AwaitPinned, AwaitsGames: n.AwaitsGames,
 	}
 	if n.registryLog != nil {
@@ -30,6 +30,10 @@ func (n *Node) startBrands() *brands.Store {
 	n.forEachReplica("shard settings", func(ctx context.Context, r *replica.Replica) { reconciler.Run(ctx, r.Group) })
 	n.runUntilClose("blocks for other areas", func(ctx context.Context) { n.shardSettings().DeliverOwedBlocks(ctx, n.cfg.Data, n.log) })
 	return store
+}
+
+func (n *Node) runsAdapter(game string, module wallet.Hash) (bool, error) {
+	return n.frontEnds.RunsAdapter(n.registry.State(), game, module)
 }
 
 func (n *Node) bestReturns() brands.Returns {

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/edgereel/edgereel/consensus/plain"
+	"github.com/edgereel/edgereel/node/brands"
 	"github.com/edgereel/edgereel/node/cluster/members"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/peers"
@@ -130,6 +131,7 @@ func (n *Node) startGames() error {
 		return fmt.Errorf("open the blob store: %w", err)
 	}
 	n.onClose("blobs", n.blobs.Close)
+	n.frontEnds = &brands.FrontEnds{Open: n.blobs.Open}
 	compiled := catalog.OpenCompileCache(filepath.Join(n.cfg.Data, datadir.CompiledDir), n.log)
 	host, err := n.newModuleHost(compiled.Dir)
 	if err != nil {

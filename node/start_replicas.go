@@ -41,7 +41,7 @@ func (n *Node) openReplicas(freeSlots []int) (follow func(), err error) {
 	n.cluster.Placer = n.rebalance
 	h := &replicaHost{
 		Node: n, started: make(chan struct{}), stopWatchdog: func() {},
-		demos:    demo.New(demo.Config{Node: n.cfg.Node, Modules: n.releases, DrawAlgorithm: n.draws.Known, HidesDraws: n.secrecy.Hides, Fetch: n.releases.Want, Now: time.Now, Rand: n.opts.Rand}),
+		demos:    demo.New(demo.Config{Node: n.cfg.Node, Modules: n.releases, DrawAlgorithm: n.draws.Known, HidesDraws: n.secrecy.Hides, RunsAdapter: n.runsAdapter, Fetch: n.releases.Want, Now: time.Now, Rand: n.opts.Rand}),
 		scrubber: repair.NewScrubber(n.cfg.Storage.ScrubRate(), n.disk.AllowsPack, n.log),
 	}
 	n.onClose("replicas", h.closeAll)

@@ -168,7 +168,7 @@ func (n *Node) newLeaderService(r *replica.Replica, keys *keyfiles.Keeper) (serv
 		Tokens: n.keys, ByToken: n.approvals().ByToken, CasinoWallet: n.casinoWallet, OpenIdentity: n.keys.OpenIdentity,
 		Backlogged: r.Group.Backlogged, MaxWait: func() time.Duration { return time.Duration(n.maxWait.Load()) },
 		Fetch: n.releases.Want, Times: n.times, Suspended: n.alarms.Suspended, ReplacedBy: n.fence.ReplacedBy,
-		DrawAlgorithm: n.draws.Known, HidesDraws: n.secrecy.Hides, Pots: n.pots, OnJackpotStep: n.opts.OnJackpotStep,
+		DrawAlgorithm: n.draws.Known, HidesDraws: n.secrecy.Hides, RunsAdapter: n.runsAdapter, Pots: n.pots, OnJackpotStep: n.opts.OnJackpotStep,
 		Registered:    func(operator string) *wallet.Operator { return n.registry.State().Operator(operator) },
 		GiveAway:      func() { n.wg.Go(func() { n.peers.TransferIfMissing(n.ctx, r, service.Overdue(), n.log) }) },
 		Owns:          func(slot int) bool { return n.router.Slots().Of(slot).ID == r.Shard },

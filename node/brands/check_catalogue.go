@@ -45,7 +45,7 @@ func (s *Store) checkCatalogue(o *wallet.Operator) error {
 			}
 		}
 	}
-	return nil
+	return s.checkAdaptedStakes(o)
 }
 
 // checkStakeRanges refuses new ranges of stakes that exclude a level of the current catalogue.

@@ -65,7 +65,7 @@ type Store struct {
 	// AwaitsGames reports whether this node's copy of the registry still lacks the built-in games.
 	// It may be nil.
 	AwaitsGames func() bool
-	// FrontEnds is needed only for warnings about Stake Engine games. It may be nil.
+	// FrontEnds is needed only for the checks of Stake Engine games. It may be nil.
 	FrontEnds *FrontEnds
 
 	quota quota

@@ -4,10 +4,12 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/binary"
+	"slices"
 
 	"google.golang.org/protobuf/proto"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/node/brands"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -52,7 +54,32 @@ func (s *Service) checkLaunch(ctx context.Context, call *Call, req *edgereelv1.C
 	case err != nil:
 		return nil, err
 	}
+	if err := s.checkStakesShown(&view, req.GetGame(), module); err != nil {
+		return nil, err
+	}
 	return &edgereelv1.CheckLaunchResponse{ModuleDigest: module.String(), TokenGeneration: view.Tokens, Position: s.position(&res), LatestCodeMs: latestCodeMS}, nil
+}
+
+// checkStakesShown refuses a game whose page would offer stakes that it cannot show, unless the wallet
+// has a round to finish in it.
+func (s *Service) checkStakesShown(v *wallet.View, game string, module wallet.Hash) error {
+	hasRound := func(ses wallet.SessionView) bool { return ses.Game == game && ses.Round != nil }
+	if s.cfg.RunsAdapter == nil || slices.ContainsFunc(v.Sessions, hasRound) {
+		return nil
+	}
+	var rules wallet.GameRules
+	s.cfg.Group.View(func(sh *wallet.Shard) { rules = sh.GameRules(v.Wallet, game) })
+	hidden := brands.HiddenStake(game, v.Currency, &rules)
+	if hidden == nil || len(rules.Modes) == 0 {
+		return nil
+	}
+	switch adapted, err := s.cfg.RunsAdapter(game, module); {
+	case err != nil:
+		return notReady(err)
+	case adapted:
+		return refuse(wallet.CodeNotOffered, "%v", hidden)
+	}
+	return nil
 }
 
 // checkGame refuses a caller whose token is bound to another game.

@@ -136,6 +136,8 @@ type Config struct {
 	// HidesDraws reports whether a module's draws must stay secret while a round is open. If it is
 	// nil, that holds for every module.
 	HidesDraws func(module wallet.Hash) bool
+	// RunsAdapter reports whether a module's front end was made for Stake Engine. It may be nil.
+	RunsAdapter func(game string, module wallet.Hash) (bool, error)
 	// ReplacedBy returns the cluster that has taken over from this one, or "". It must not block.
 	ReplacedBy func() string
 	// Fenced returns the refusal of all writes while the cluster is or may be behind its backup, or

@@ -90,6 +90,9 @@ func (s *Service) checkAttempt(ctx context.Context, v *wallet.View, game string,
 		line.Kind = roundFree
 	}
 	err := s.admitAttempt(ctx, v.Operator, attempt)
+	if err == nil {
+		err = s.checkStakesShown(v, game, attempt.Evaluation.Digest)
+	}
 	switch refusal, refused := errors.AsType[*wallet.Refusal](err); {
 	case err == nil:
 		line.Verdict, line.Explanation = verdictYes, explainAccepted(v, attempt)

@@ -13,7 +13,7 @@ const started = async (frame) => (await frame.waitForFunction("self.started")).j
 const casino = async (player, deposit = 0) =>
   (await fetch(`${EDGEREEL_CASINO}/control?${new URLSearchParams({ player, deposit, currency: "USDT" })}`)).json();
 
-await setBrand({ currencies: [{ currency: "USDT", exponent: 6, minStakeMinor: 1, maxStakeMinor: 100_000_000 }] });
+await setBrand({ currencies: [{ currency: "USDT", exponent: 6, minStakeMinor: 10_000, maxStakeMinor: 100_000_000 }] });
 
 async function launch(player, game) {
   const { token: casinoToken } = await casino(player, 50_000_001);

@@ -45,10 +45,11 @@ type Config struct {
 	Modules rounds.Modules
 	Now     func() time.Time
 	Rand    io.Reader
-	// DrawAlgorithm, HidesDraws and Fetch are as in leader.Config. A node frees a retired version
+	// DrawAlgorithm, HidesDraws, RunsAdapter and Fetch are as in leader.Config. A node frees a retired version
 	// without regard to the open rounds of demos, so they need Fetch to load it again.
 	DrawAlgorithm func() gamelogic.Algorithm
 	HidesDraws    func(module wallet.Hash) bool
+	RunsAdapter   func(game string, module wallet.Hash) (bool, error)
 	Fetch         func(module wallet.Hash)
 }
 

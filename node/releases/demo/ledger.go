@@ -59,7 +59,7 @@ func newLedger(cfg *Config, source *wallet.Shard, id wallet.ID, by *edgereelv1.P
 	l.startMS = max(state.Head().TimeMS, l.started.UnixMilli())
 	l.service = leader.New(leader.Config{
 		Node: cfg.Node, Group: l, Journal: l, Modules: cfg.Modules, Seeds: plainSeeds{}, Metrics: noMetrics{},
-		DrawAlgorithm: cfg.DrawAlgorithm, HidesDraws: cfg.HidesDraws, Fetch: cfg.Fetch, Now: cfg.Now, Rand: cfg.Rand, Logger: slog.New(slog.DiscardHandler),
+		DrawAlgorithm: cfg.DrawAlgorithm, HidesDraws: cfg.HidesDraws, RunsAdapter: cfg.RunsAdapter, Fetch: cfg.Fetch, Now: cfg.Now, Rand: cfg.Rand, Logger: slog.New(slog.DiscardHandler),
 	})
 	return l, nil
 }
