@@ -16,10 +16,12 @@ export function useEffect(effect) {
 
 export const useRef = () => ({});
 
+export const useContext = () => ({});
+
 function textOf(node) {
   if (Array.isArray(node)) return node.map(textOf).join("");
   if (!node?.props) return node === 0 ? "0" : node || "";
-  if (typeof node.type === "function") return textOf(node.type(node.props));
+  if (typeof node.type === "function" && !node.type.Provider) return textOf(node.type(node.props));
   return (node.props.class?.startsWith("state ") ? `[${node.props.class.slice(6)}]` : "") + textOf(node.props.children);
 }
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
-import { test } from "node:test";
+import { mock, test } from "node:test";
 import { buildSync } from "esbuild";
 import { load } from "./load.js";
 
@@ -209,7 +209,7 @@ for (const [page, when, setup, tone, text = /./] of [
     [page, "an edge node is dead", { names: "abcde", dead: "e" }, "good"],
     [page, "all keepers of a shard are dead", { ...apart, dead: "def" }, "held"],
   ]),
-  ["Regions", "all keepers of a shard are silent", { ...apart, silent: "def" }, "held"],
+  ["Regions", "all keepers of a shard are silent", { ...apart, silent: "def" }, "held", /1 of 2 shards have a leader/],
   ["Money", "only the list of shards names one", { shardIds: [1, 2] }, "held", /Shard 2 is missing/],
   [
     "Regions",
@@ -305,6 +305,25 @@ test("an expired token calls no node down", async (t) => {
   assert.match(await read(), /\[held\]too old(?!.*down)/);
 });
 
+test("a node's explanation is preferred to the silence of the others", async () => {
+  const { Api } = await load("console/api");
+  const nodes = [..."abc"].map((name) => ({ name, url: name }));
+  const failure = async (replies) => {
+    const fetch = mock.method(globalThis, "fetch", async (url) =>
+      Response.json({ message: replies[url[0]] }, { status: 503 }),
+    );
+    const error = await new Api({ nodes }, "").any("OperatorService/GetWallet", {}).catch((error) => error);
+    fetch.mock.restore();
+    return error.message;
+  };
+  assert.equal(
+    await failure({ a: "not_applied_retryable: unreachable: the shard has no leader now" }),
+    "the shard has no leader now. It has probably lost its quorum, because b and c did not respond.",
+  );
+  assert.equal(await failure({ b: "not_applied_retryable: overloaded: it is busy" }), "it is busy");
+  assert.equal(await failure({}), "This browser cannot reach any node.");
+});
+
 test("figures go while the next answer hangs", async (t) => {
   let [names, answer] = cluster({});
   const read = await open(t, "Games", names, (...call) => answer(...call));
@@ -312,7 +331,7 @@ test("figures go while the next answer hangs", async (t) => {
   answer = () => new Promise(() => {});
   t.mock.timers.tick(5000);
   t.mock.timers.tick(10_000);
-  assert.doesNotMatch(await read(), /\[good\]/);
+  assert.match(await read(), /^(?!.*\[good\]).*Loading/);
 });
 
 test("a backup is as old as its oldest shard, by the node that knows most", async () => {
@@ -446,6 +465,10 @@ test("the console says which area is cut off, what needs each, and whose backup 
   assert.equal(shown(statuses(true).slice(0, 3), [])[1], "us unreachable, stops [] nova,old, unknown");
   const alarming = (answers) => areasOf(answers, []).flatMap((a) => (a.alarming ? a.area : []));
   assert.deepEqual([statuses(false), statuses(true), statuses(true).slice(0, 3)].map(alarming), [[], ["us"], ["us"]]);
+
+  const oneLeft = statuses(false).slice(0, 4);
+  for (const member of oneLeft.flatMap((status) => status.members.slice(4))) member.state = "dead";
+  assert.deepEqual([shown(oneLeft, [])[1], alarming(oneLeft)], ["us no quorum, stops [] nova,old, unknown", ["us"]]);
 
   const behind = backup(890_000, { behind: "shard 2 lacks entries", behindAreas: ["us"] });
   assert.deepEqual(

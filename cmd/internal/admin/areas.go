@@ -14,6 +14,7 @@ import (
 const (
 	AreaConnected   = "connected"
 	AreaCutOff      = "cut_off"
+	AreaNoQuorum    = "no_quorum"
 	AreaUnreachable = "unreachable"
 )
 
@@ -21,7 +22,8 @@ const (
 type Area struct {
 	Area string `json:"area"`
 	// State is connected, cut_off (it responds, but reaches no other area and no leader of the
-	// registry), or unreachable (it is down, or cut off from this command too).
+	// registry), no_quorum (a shard of the area has no majority of running voters), or
+	// unreachable (it is down, or cut off from this command too).
 	State string `json:"state"`
 	// Shards lists the shards whose home is in the area.
 	Shards []uint32 `json:"shards"`
@@ -47,7 +49,7 @@ func (v View) Areas() (areas []Area) {
 	delete(shardsIn, "")
 	verdicts := v.Verdicts()
 	for _, name := range slices.Sorted(maps.Keys(shardsIn)) {
-		a := Area{Area: name, State: v.stateOf(name), Shards: sortedSet(shardsIn[name]), AlsoStops: []uint32{}}
+		a := Area{Area: name, State: v.stateOf(name, sortedSet(shardsIn[name])), Shards: sortedSet(shardsIn[name]), AlsoStops: []uint32{}}
 		for _, g := range v.groups() {
 			if !slices.Contains(a.Shards, g.GetShard()) && v.needsArea(g.GetVoters(), verdicts[g.GetShard()], name) {
 				a.AlsoStops = append(a.AlsoStops, g.GetShard())
@@ -97,15 +99,35 @@ func (v View) SharedBrands(a Area) []string {
 	return slices.DeleteFunc(v.brandsIn(others), func(brand string) bool { return !slices.Contains(a.Brands, brand) })
 }
 
-func (v View) stateOf(area string) string {
-	isAlive := func(node string) bool { return v.AreaOf(node) == area && v.Member(node).GetState() == "alive" }
+func (v View) stateOf(area string, shards []uint32) string {
+	isAlive := func(node string) bool { return v.AreaOf(node) == area && v.isRunning(node) }
 	switch {
 	case v.IsCutOff(area):
 		return AreaCutOff
-	case slices.ContainsFunc(v.Names(), isAlive):
-		return AreaConnected
+	case !slices.ContainsFunc(v.Names(), isAlive):
+		return AreaUnreachable
+	case slices.ContainsFunc(shards, func(shard uint32) bool { return v.lacksQuorum(area, shard) }):
+		return AreaNoQuorum
 	}
-	return AreaUnreachable
+	return AreaConnected
+}
+
+func (v View) isRunning(node string) bool {
+	return v.Status(node) != nil || v.Member(node).GetState() == "alive"
+}
+
+// lacksQuorum reports whether at most half of a shard's voters are running. If no replica responded
+// to name them, the area's voters stand in for them.
+func (v View) lacksQuorum(area string, shard uint32) bool {
+	voters := slices.DeleteFunc(v.Names(), func(node string) bool {
+		return v.AreaOf(node) != area || !slices.Contains(v.Member(node).GetRoles(), "voter")
+	})
+	for _, s := range v.Shards() {
+		if s.GetShard() == shard {
+			voters = s.GetVoters()
+		}
+	}
+	return 2*len(slices.DeleteFunc(slices.Clone(voters), v.isRunning)) >= len(voters)
 }
 
 // IsCutOff reports whether some nodes of an area responded, and none of them knows a leader of the

@@ -92,3 +92,22 @@ func TestView_Areas(t *testing.T) {
 		}
 	}
 }
+
+func TestView_AreaWithoutQuorum(t *testing.T) {
+	for dead, want := range map[string]string{"u3": AreaConnected, "u2 u3": AreaNoQuorum, "u1 u2 u3": AreaUnreachable} {
+		// The command may not reach the survivors, which the other area still sees.
+		for _, silent := range []string{dead, "u1 u2 u3"} {
+			v := slices.DeleteFunc(twoAreas("e1 u1 x", false), func(s *edgereelv1.StatusResponse) bool { return strings.Contains(silent, s.GetNode()) })
+			for _, status := range v {
+				for _, m := range status.GetMembers() {
+					if strings.Contains(dead, m.GetNode()) {
+						m.State = "dead"
+					}
+				}
+			}
+			if areas := v.Areas(); areas[0].State != AreaConnected || areas[1].State != want {
+				t.Errorf("with %s dead and %s silent, the areas are %v, want %s", dead, silent, areas, want)
+			}
+		}
+	}
+}

@@ -193,6 +193,9 @@ func relay[Request, Response any](ctx context.Context, r *Relay, call func(conte
 		outage = err
 	}
 	r.logFailure.Do(func() { r.Log.WarnContext(ctx, "the analytics service did not return a report", "error", err) })
+	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		return nil, api.Refuse("reports_unavailable", "the analytics service did not respond in time")
+	}
 	return nil, api.Refuse("reports_unavailable", "the node cannot reach the analytics service; the node's log has the cause")
 }
 

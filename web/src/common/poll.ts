@@ -25,15 +25,18 @@ export function usePoll<T>(
   useEffect(() => {
     let timer = 0;
     let shown = true;
+    let failed = false;
     const again = async () => {
       const beganMS = performance.now();
-      timer = setTimeout(() => setPolled({ key, error: "The nodes are slow to respond." }), patienceMS);
+      // Only the read can find out why it is slow, so the page shows that it is loading, or keeps its last error.
+      if (!failed) timer = setTimeout(() => setPolled({ key }), patienceMS);
       const next: Polled<T> = await read().then(
         (value) => ({ value }),
         (error) => ({ error: messageOf(error) }),
       );
       clearTimeout(timer);
       if (!shown) return;
+      failed = next.error !== undefined;
       setPolled({ key, ...next });
       timer = setTimeout(
         again,

@@ -13,14 +13,42 @@ export class Refusal extends Error {
   constructor(
     message: string,
     readonly code: string,
+    /** The node's advice on what to do next. */
+    readonly hint = "",
   ) {
     super(message);
   }
 }
 
+/** A failure that a node has explained, and that another node or a later attempt may not have. */
+class Outage extends Error {
+  constructor(
+    message: string,
+    readonly code: string,
+  ) {
+    super(message);
+  }
+}
+
+/** The codes of a call that found no leader, or whose leader could not commit. */
+const leaderless = ["unreachable", "unresolved", "no_leader", "registry_unavailable", "registry_undecided"];
+
+/** After this time, a failure that a node has explained is reported instead of trying further nodes. */
+const explainedMS = 9000;
+
+/** Returns the cause of a call's failure. What a node has said tells more than the silence of the others. */
+function causeOf(failures: [Node, unknown][]): Error {
+  const outage = failures.map(([, error]) => error).findLast((error) => error instanceof Outage);
+  if (!outage) return new Error("This browser cannot reach any node.");
+  const silent = failures.flatMap(([node, error]) => (error instanceof Outage ? [] : node.name));
+  if (silent.length < 2 || !leaderless.includes(outage.code)) return outage;
+  const names = silent.length > 3 ? `${silent.length} nodes` : new Intl.ListFormat("en-GB").format(silent.sort());
+  return new Error(`${outage.message}. It has probably lost its quorum, because ${names} did not respond.`);
+}
+
 /** A client for the public API that uses one token. */
 export class Api {
-  /** The nodes that did not respond to their last call. They are tried last. */
+  /** The nodes that did not respond to their last call, or were slow to fail. They are tried last. */
   readonly #silent = new Set<Node>();
 
   constructor(
@@ -88,30 +116,36 @@ export class Api {
     const answer = await response?.json().catch(() => undefined);
     this.#silent[answer ? "delete" : "add"](node);
     if (answer && response?.ok) return answer;
-    const message = String(answer?.message ?? `${node.name} did not respond`);
+    if (!answer?.message) throw new Error(`${node.name} did not respond`);
+    const message = String(answer.message);
     const [, effect, code = "", text = message] = /^(\w+): (\w+): (.*)/s.exec(message) ?? [];
     if (code === "token_expired") this.onEnded?.("the token has expired");
     if (code === "token_revoked") this.onEnded?.("the token was revoked");
-    throw effect === "not_applied" ? new Refusal(text, code) : new Error(text);
+    throw effect === "not_applied" ? new Refusal(text, code, answer.details?.[0]?.debug?.hint) : new Outage(text, code);
   }
 
   /** Tries the nodes in turn until one returns a result or a Refusal. */
   async any<P extends Name>(procedure: P, request: Partial<Procedures[P][0]>): Promise<Procedures[P][1]> {
-    // A node waits up to 10 s for the analytics service.
-    const limitMS = procedure.startsWith("ReportService/") ? 12_000 : 6000;
-    let last: unknown;
+    // A node waits up to 10 s for the analytics service, and almost as long for the registry.
+    const limitMS = /^ReportService|MoveRelease$|AdjustJackpot$/.test(procedure) ? 12_000 : 6000;
+    const beganMS = performance.now();
+    const failures: [Node, unknown][] = [];
     for (const node of this.site.nodes.toSorted((a, b) => Number(this.#silent.has(a)) - Number(this.#silent.has(b)))) {
       try {
         return await this.at(node, procedure, request, limitMS);
       } catch (error) {
         if (error instanceof Refusal) {
-          error.afterUnknown = last !== undefined;
+          error.afterUnknown = failures.length > 0;
           throw error;
         }
-        last = error;
+        failures.push([node, error]);
+        if (error instanceof Outage && performance.now() - beganMS > explainedMS) {
+          this.#silent.add(node);
+          break;
+        }
       }
     }
-    throw last;
+    throw causeOf(failures);
   }
 
   /** Calls all nodes and returns the responses that arrive in time. It throws if no call succeeds. */
@@ -119,10 +153,8 @@ export class Api {
     const all = await Promise.allSettled(this.site.nodes.map((node) => this.at(node, procedure, {})));
     const answers = all.flatMap((one) => (one.status === "fulfilled" ? [one.value] : []));
     if (answers.length > 0) return answers;
-    throw (
-      all.map((one) => (one as PromiseRejectedResult).reason).find((error) => error instanceof Refusal) ??
-      new Error("This browser cannot reach any node.")
-    );
+    const errors = all.map((one) => (one as PromiseRejectedResult).reason);
+    throw errors.find((error) => error instanceof Refusal) ?? causeOf(this.site.nodes.map((n, i) => [n, errors[i]]));
   }
 
   node(name: string): Node {

@@ -8,7 +8,8 @@ const distinct = <T>(items: T[]) => [...new Set(items)];
 export function areasOf(answers: StatusResponse[], backups: GetBackupResponse[]) {
   const members = answers.flatMap((a) => a.members);
   const areaOf = (node: string) => members.find((m) => m.node === node && m.area)?.area ?? "";
-  const isAlive = (node: string) => members.some((m) => m.node === node && m.state === "alive");
+  const isAlive = (node: string) =>
+    answers.some((a) => a.node === node) || members.some((m) => m.node === node && m.state === "alive");
   const replicas = answers.flatMap((a) => a.shards);
   const listed = answers.flatMap((a) => a.areas);
   const registry = answers.toSorted((a, b) => Number(b.registry?.registrySeq) - Number(a.registry?.registrySeq));
@@ -36,13 +37,19 @@ export function areasOf(answers: StatusResponse[], backups: GetBackupResponse[])
         (a.registry?.leader && groups.some((g) => g.voters?.includes(a.node))) ||
         a.members.some((m) => m.state === "alive" && m.roles.includes("voter") && outside(m.node));
       const cutOff = own.length > 0 && !own.some(isLinked) && groups.at(-1)?.voters?.some(outside);
-      const up = members.some((m) => m.area === area && m.state === "alive");
+      const inside = members.filter((m) => m.area === area);
+      const up = inside.some((m) => isAlive(m.node));
+      const ownVoters = distinct(inside.flatMap((m) => (m.roles.includes("voter") ? m.node : [])));
+      const stopped = shards.some((shard) => {
+        const voters = groups.find((g) => g.shard === shard)?.voters ?? ownVoters;
+        return 2 * voters.filter(isAlive).length <= voters.length;
+      });
       return {
         area,
-        state: cutOff ? "cut off" : up ? "connected" : "unreachable",
+        state: cutOff ? "cut off" : !up ? "unreachable" : stopped ? "no quorum" : "connected",
         shards,
         // After a recovery, the shards of an unreachable area can run elsewhere.
-        alarming: Boolean(cutOff) || (!up && shards.some((s) => !replicas.some((r) => r.shard === s))),
+        alarming: Boolean(cutOff) || (up ? stopped : shards.some((s) => !replicas.some((r) => r.shard === s))),
         alsoStops,
         brands: distinct(brands).sort(),
         backup: backupOf(backups, area, shards),

@@ -6,13 +6,15 @@ import { type Api, groupBy, sum } from "./api";
 import { areasOf } from "./areas";
 import { readBackups, whyFenced } from "./backup";
 import { Claim, Unproved } from "./claim";
-import { leftOut } from "./coverage";
+import { leftOut, missingShards } from "./coverage";
 import { Moves } from "./moves";
 import type { GetBackupResponse, GroupHealth, ShardLoad, StatusResponse } from "./schema";
 
 const promise = "Can the cluster lose a region now?";
 /** The number of nodes that fit on the page without scrolling. */
 const visibleNodes = 10;
+
+type Row = Parameters<typeof Table>[0]["rows"][number];
 
 /** Adds up one measure of load. A brand's auditor gets none. */
 function total(shards: { load?: ShardLoad | undefined }[], measure: keyof ShardLoad, unit = 1): string {
@@ -120,7 +122,9 @@ export function Regions({ api }: { api: Api }) {
   const nodes = nodesOf(api, answers);
   const shards = shardsOf(answers, nodes);
   const areas = areasOf(answers, backups);
-  const alarms = areas.filter((a) => a.alarming).map((a) => `Area ${a.area} is ${a.state}.`);
+  const alarms = areas
+    .filter((a) => a.alarming)
+    .map((a) => `Area ${a.area} ${a.state === "no quorum" ? "has" : "is"} ${a.state}.`);
   const fenced = whyFenced(backups);
   const byArea = nodes.toSorted((a, b) => (a.area ?? "").localeCompare(b.area ?? ""));
   const regions = [...new Set(byArea.map((n) => n.region))];
@@ -129,7 +133,7 @@ export function Regions({ api }: { api: Api }) {
     shards.filter((s) => s.health && !s.spare),
     shards.filter((s) => s.leader && !s.stopped),
   ];
-  const gap = leftOut(answers, shards);
+  const [gap, missing] = [leftOut(answers, shards), missingShards(answers, shards)];
   const registry = answers.find((a) => a.registry?.health)?.registry?.health;
   const verdicts = gap ? [undefined] : [registry, ...shards.map((s) => s.health)];
   const needed = [...new Set(atRisk.flatMap((s) => s.health?.neededRegions ?? []))].sort();
@@ -166,12 +170,12 @@ export function Regions({ api }: { api: Api }) {
   };
   return (
     <>
-      {shards.length === 0 ? (
+      {shards.length + missing.length === 0 ? (
         <Unproved promise={promise} error={error ?? "No node with a replica responded."} />
       ) : (
         <Claim promise={promise} tone={tone}>
-          {nodes.filter((n) => n.up).length} of {nodes.length} nodes are up, and {led.length} of {shards.length} shards
-          have a leader. {finding} {gap}
+          {nodes.filter((n) => n.up).length} of {nodes.length} nodes are up, and {led.length} of{" "}
+          {shards.length + missing.length} shards have a leader. {finding} {gap}
         </Claim>
       )}
       {shards
@@ -245,24 +249,29 @@ export function Regions({ api }: { api: Api }) {
           "#Sequence",
           "#Max lag",
         ]}
-        rows={shards.map((s) => [
-          s.shard,
-          s.shard,
-          s.leader || "none",
-          [...s.voters.filter((v) => v !== s.leader).sort(), ...s.copying.map((node) => `${node} (no vote)`)].join(
-            ", ",
+        rows={[
+          ...missing.map((id): Row => [id, id, <State tone="held">no replica responded</State>]),
+          ...shards.map(
+            (s): Row => [
+              s.shard,
+              s.shard,
+              s.leader || "none",
+              [...s.voters.filter((v) => v !== s.leader).sort(), ...s.copying.map((node) => `${node} (no vote)`)].join(
+                ", ",
+              ),
+              <State tone={s.stopped ? "act" : s.spare && !s.unheard ? "good" : "held"}>
+                {s.health ? `${s.health.voters.length - s.unhealthy.length} of ${s.health.voters.length}` : "unknown"}
+              </State>,
+              s.homeRegion,
+              total([s], "operationsPerSecond"),
+              total([s], "wallets"),
+              total([s], "journalBytes", 2 ** 20),
+              s.term,
+              count(s.shardSeq),
+              s.unheard ? "unknown" : count(s.lag),
+            ],
           ),
-          <State tone={s.stopped ? "act" : s.spare && !s.unheard ? "good" : "held"}>
-            {s.health ? `${s.health.voters.length - s.unhealthy.length} of ${s.health.voters.length}` : "unknown"}
-          </State>,
-          s.homeRegion,
-          total([s], "operationsPerSecond"),
-          total([s], "wallets"),
-          total([s], "journalBytes", 2 ** 20),
-          s.term,
-          count(s.shardSeq),
-          s.unheard ? "unknown" : count(s.lag),
-        ])}
+        ]}
       />
       <h2>Round-trip times (ms)</h2>
       <Table
