@@ -287,6 +287,9 @@ test("a token gets only the tabs that it can use", async (t) => {
   })) {
     const page = await consoleAs(t, who);
     assert.deepEqual(await tabs(page), want);
+    const first = await page.locator("header [aria-current=page]").innerText();
+    assert.equal(first, who === "REPORTS" ? "Reports" : "Support");
+    await go(page, "Support");
     const refused = [];
     page.on("response", (response) => [401, 403].includes(response.status()) && refused.push(response.url()));
     for (const name of want.filter((name) => name !== "Support"))

@@ -39,12 +39,26 @@ test("a month has charts and totals for each currency, and the link keeps the fi
   await page.reload();
   const { name, lines } = await download(page, "Revenue by day");
   assert.equal(name, "revenue-by-day_2025-06-05_2025-06-05.csv");
-  assert.deepEqual(lines.slice(1), ['"2025-06-05","EUR",-32.00,1600.00,1632.00,-40.75,0.00,1600,0']);
+  assert.deepEqual(lines.slice(1), ['"2025-06-05","EUR",-32.00,1600.00,1632.00,-40.75,0.00,1600,0,50.00']);
   for (const [label, value] of Object.entries(filters))
     assert.equal(await page.getByLabel(label, { exact: true }).inputValue(), value);
   await page.getByLabel("From", { exact: true }).fill("2025-07-01");
   await button(page, "Apply").click();
   await sees(page, "is after the last");
+});
+
+test("the dates of today's report follow its figures over midnight", async (t) => {
+  const page = await consoleAs(t, "CLUSTER");
+  // A cluster cannot be taken to midnight, so the requests say which day it is.
+  let today = "2025-06-05";
+  await page.route("**/GetRevenue", (route) =>
+    route.continue({ postData: route.request().postData().replaceAll("today", today) }),
+  );
+  await page.goto(`${page.url().split("#")[0]}#reports/revenue?from=today&to=today`);
+  for (today of ["2025-06-05", "2025-06-06"]) {
+    await sees(page, `Business days ${today} to ${today}`);
+    for (const label of ["From", "To"]) assert.equal(await page.getByLabel(label, { exact: true }).inputValue(), today);
+  }
 });
 
 test("a brand and a studio see only their own figures", async (t) => {
@@ -87,7 +101,7 @@ test("new rounds reach the liability, RTP, reconciliation and large wins", async
   assert.match(name, /_provisional\.csv$/);
   assert.match(
     lines.find((line) => line.startsWith(`"${won.round}"`)),
-    /,"'=1\+1"$/,
+    /,"'=1\+1",0\.00$/,
   );
   await audit(page, "reports-large-wins");
   await rows(page, "Large wins").filter({ hasText: "=1+1" }).getByRole("link").click();

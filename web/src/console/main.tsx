@@ -62,7 +62,8 @@ function Console({ site }: { site: Site }) {
   if (!token) return <Login site={site} notice={notice} takePosted={() => posted.pop()} onToken={keep} />;
   const allowed = pages.filter(({ roles }) => api.can(...roles));
   const isBrandStaff = api.claims.limited && !api.roles.includes("studio");
-  const asked = route.page || (isBrandStaff && allowed[0]?.View !== Outbox ? "support" : "");
+  const home = api.can("reports") && !api.can("read-players") ? "reports" : "support";
+  const asked = route.page || (isBrandStaff && allowed[0]?.View !== Outbox ? home : "");
   const page = pages.find(({ name }) => name.toLowerCase() === asked) ?? allowed[0] ?? pages[0];
   const unused = [!seamless.value?.length && "Outbox", !jackpots.value && "Jackpots"];
   const tabs = allowed.filter((tab) => tab === page || !unused.includes(tab.name));

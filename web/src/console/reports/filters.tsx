@@ -1,7 +1,7 @@
 import { usePoll } from "../../common/poll";
 import type { Api } from "../api";
 import { linkTo, type Route } from "../route";
-import type { ReportFilter } from "../schema";
+import type { ReportCoverage, ReportFilter } from "../schema";
 
 const fields = [
   { name: "from", label: "From" },
@@ -31,11 +31,13 @@ export function Filters({
   path,
   query,
   ignored,
+  shown,
 }: {
   api: Api;
   path: string;
   query: Route["query"];
   ignored: string[];
+  shown: ReportCoverage | undefined;
 }) {
   const filter = filterOf(query, ["brand", "game", "currency"]);
   const { value: suggestions } = usePoll(JSON.stringify(filter), 600_000, () =>
@@ -52,8 +54,7 @@ export function Filters({
     }
     location.hash = linkTo(path, next);
   };
-  const dayOf = (name: "from" | "to") =>
-    /^\d/.test(query[name] ?? "") ? query[name] : suggestions?.coverage[`${name}Day`];
+  const dayOf = (name: "from" | "to") => (/^\d/.test(query[name] ?? "") ? query[name] : shown?.[`${name}Day`]);
   return (
     <form key={JSON.stringify(query)} class="row filters" onSubmit={submit}>
       {fields

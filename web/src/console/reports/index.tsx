@@ -1,11 +1,13 @@
 import type { VNode } from "preact";
+import { useState } from "preact/hooks";
 import { usePoll } from "../../common/poll";
 import type { Api } from "../api";
 import { Missing } from "../missing";
 import { linkTo, type Route } from "../route";
-import type { ReportFilter } from "../schema";
+import type { ReportCoverage, ReportFilter } from "../schema";
 import { Filters, filterOf } from "./filters";
 import { freeRounds, revenue } from "./revenue";
+import { ShownDays } from "./sheet";
 import { largeWins, liability, reconciliation, returns } from "./tables";
 
 interface Report {
@@ -30,6 +32,7 @@ export function Reports({ api, route }: { api: Api; route: Route }) {
   const seesWallets = api.can("reports", "auditor");
   const { view, load, ignored = [] } = reports.find((report) => report.view === route.view) ?? reports[0];
   const filter = filterOf(route.query, ignored);
+  const [shown, setShown] = useState<ReportCoverage>();
   const polled = usePoll(JSON.stringify([view, filter]), 15_000, () => load(api, filter));
   return (
     <>
@@ -47,9 +50,9 @@ export function Reports({ api, route }: { api: Api; route: Route }) {
             </a>
           ))}
       </nav>
-      <Filters api={api} path={`reports/${view}`} query={route.query} ignored={ignored} />
+      <Filters api={api} path={`reports/${view}`} query={route.query} ignored={ignored} shown={shown} />
       <Missing from={polled} what="The report is not available" />
-      {polled.value}
+      <ShownDays.Provider value={setShown}>{polled.value}</ShownDays.Provider>
     </>
   );
 }

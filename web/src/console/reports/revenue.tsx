@@ -47,7 +47,7 @@ async function breakDown(api: Api, filter: ReportFilter, { name, note, figures, 
 export const revenue = (api: Api, filter: ReportFilter) =>
   breakDown(api, filter, {
     name: "Revenue",
-    note: "Gross gaming revenue (GGR) is turnover less wins. Net is GGR less the wins of free rounds.",
+    note: "Gross gaming revenue (GGR) is turnover less wins. Net is GGR less the wins of free rounds. Wins include jackpot prizes.",
     figures: [
       decimal("GGR", (r) => r.ggrMinor),
       decimal("Turnover", (r) => r.turnoverMinor),
@@ -56,6 +56,7 @@ export const revenue = (api: Api, filter: ReportFilter) =>
       decimal("Refunds", (r) => r.refundsMinor),
       integer("Rounds", (r) => r.rounds),
       integer("Players", (r) => r.players),
+      decimal("Jackpot wins", (r) => r.jackpotWinsMinor),
     ],
     charted: ["GGR", "Turnover"],
     includes: () => true,

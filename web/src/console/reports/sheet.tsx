@@ -1,3 +1,5 @@
+import { createContext } from "preact";
+import { useContext, useLayoutEffect } from "preact/hooks";
 import { count, moment } from "../../common/format";
 import { State, Table } from "../../common/parts";
 import type { ReportCoverage } from "../schema";
@@ -5,8 +7,16 @@ import { type Column, toCSV } from "./columns";
 
 const maxShownRows = 500;
 
+/** Is told the days of the report on the page. They can change while it is open, as "today" does at midnight. */
+export const ShownDays = createContext((_shown?: ReportCoverage) => {});
+
 /** Says which days a report covers, and whether it can still change. */
 export function Coverage({ of }: { of: ReportCoverage }) {
+  const tell = useContext(ShownDays);
+  useLayoutEffect(() => {
+    tell(of);
+    return () => tell();
+  }, [of.fromDay, of.toDay]);
   const progress =
     of.watermarkMs === "0" ? "A shard has not been read yet." : `Complete up to ${moment(of.watermarkMs)} UTC.`;
   const { deletedDays } = of;

@@ -88,7 +88,7 @@ export async function largeWins(api: Api, filter: ReportFilter) {
   return (
     <SingleSheet<ReportedRound>
       title="Large wins"
-      note={`The table has up to ${winsPerCurrency} wins in each currency.`}
+      note={`The table has up to ${winsPerCurrency} wins in each currency. A win includes its jackpot prize.`}
       coverage={coverage}
       rows={rounds}
       columns={[
@@ -109,6 +109,7 @@ export async function largeWins(api: Api, filter: ReportFilter) {
         text("Brand", (r) => r.operator),
         text("Closed (UTC)", (r) => moment(r.closedAtMs)),
         text("Free-round grant", (r) => r.grant),
+        decimal("Jackpot win", (r) => r.jackpotMinor),
       ]}
     />
   );
