@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { audit, button, cells, go, hash, origin, sees, tab } from "./browser.js";
+import { audit, cells, go, hash, origin, sees, tab } from "./browser.js";
+import { decide } from "./deciding.js";
 
 test("an approver reads what an outdated revision changes now, and accepts it", async (t) => {
   const page = await tab(t);
@@ -20,8 +21,10 @@ test("an approver reads what an outdated revision changes now, and accepts it", 
   assert.match(changes[1][4], /^The comet is <b>wild<\/b>: it stands/);
   assert.deepEqual(await page.locator("mark").allTextContents(), ["100× ", "900× ", "wild: ", "<b>wild</b>: "]);
   await audit(page, "revision-review");
-  await page.getByLabel("Your name").fill("ben");
-  await page.getByLabel("Reason").fill("read again");
-  await button(page, "Accept the open points and approve").click();
-  await sees(page, "approved with open points");
+  await decide(
+    page,
+    "Accept the open points and approve",
+    { "Your name": "ben", Reason: "read again" },
+    "approved with open points",
+  );
 });

@@ -1200,7 +1200,9 @@ type Release struct {
 	// A release's revisions, oldest first. Its own files stay those that were checked.
 	Revisions []*ReleaseRevision `protobuf:"bytes,24,rep,name=revisions,proto3" json:"revisions,omitempty"`
 	// Every change of the front end and rules that this release's players get, oldest first.
-	Switches      []*RevisionSwitch `protobuf:"bytes,25,rep,name=switches,proto3" json:"switches,omitempty"`
+	Switches []*RevisionSwitch `protobuf:"bytes,25,rep,name=switches,proto3" json:"switches,omitempty"`
+	// A promotion has replaced it, so a rollback can make it live again until someone retires it.
+	Replaced      bool `protobuf:"varint,26,opt,name=replaced,proto3" json:"replaced,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1408,6 +1410,13 @@ func (x *Release) GetSwitches() []*RevisionSwitch {
 		return x.Switches
 	}
 	return nil
+}
+
+func (x *Release) GetReplaced() bool {
+	if x != nil {
+		return x.Replaced
+	}
+	return false
 }
 
 // ReleaseRevision is another front end or other rules for the module of a release.
@@ -2360,7 +2369,7 @@ const file_edgereel_v1_studio_proto_rawDesc = "" +
 	"\fshare_x10000\x18\x05 \x01(\rR\vshareX10000\x12\x14\n" +
 	"\x05actor\x18\x06 \x01(\tR\x05actor\x12'\n" +
 	"\x0fperson_verified\x18\a \x01(\bR\x0epersonVerified\x12'\n" +
-	"\x0faccepted_report\x18\b \x01(\tR\x0eacceptedReport\"\xdf\x06\n" +
+	"\x0faccepted_report\x18\b \x01(\tR\x0eacceptedReport\"\xfb\x06\n" +
 	"\aRelease\x12\x12\n" +
 	"\x04game\x18\x01 \x01(\tR\x04game\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\tR\aversion\x12\x16\n" +
@@ -2387,7 +2396,8 @@ const file_edgereel_v1_studio_proto_rawDesc = "" +
 	"\x06pinned\x18\x16 \x01(\bR\x06pinned\x12\x18\n" +
 	"\arevises\x18\x17 \x01(\tR\arevises\x12:\n" +
 	"\trevisions\x18\x18 \x03(\v2\x1c.edgereel.v1.ReleaseRevisionR\trevisions\x127\n" +
-	"\bswitches\x18\x19 \x03(\v2\x1b.edgereel.v1.RevisionSwitchR\bswitches\"b\n" +
+	"\bswitches\x18\x19 \x03(\v2\x1b.edgereel.v1.RevisionSwitchR\bswitches\x12\x1a\n" +
+	"\breplaced\x18\x1a \x01(\bR\breplaced\"b\n" +
 	"\x0fReleaseRevision\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\tR\aversion\x125\n" +
 	"\tlast_step\x18\x02 \x01(\v2\x18.edgereel.v1.ReleaseStepR\blastStep\"?\n" +

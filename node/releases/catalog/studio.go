@@ -212,13 +212,10 @@ func (s *StudioService) GetRelease(ctx context.Context, req *edgereelv1.GetRelea
 	}
 	shards, silent := releasesIn(s.Tallies.Tallies(ctx, req.GetGame()), req.GetGame(), s.Tallies.Roster.Shards())
 	m.Check = s.Progress(r)
-	// Releases in play are polled often and need no approval, so their reports are not parsed.
-	if !r.InPlay() {
-		if report := s.Report(ctx, r); report != nil {
-			m.Review = review.Of(state.Game(r.Game), r, report)
-			s.addJackpots(ctx, state, r, m.GetReview())
-			sheets.AddChanges(ctx, state, r, m.GetReview())
-		}
+	if report := s.Report(ctx, r); report != nil {
+		m.Review = review.Of(state.Game(r.Game), r, report)
+		s.addJackpots(ctx, state, r, m.GetReview())
+		sheets.AddChanges(ctx, state, r, m.GetReview())
 	}
 	return &edgereelv1.GetReleaseResponse{Release: m, Shards: shards, SilentShards: silent}, nil
 }
@@ -230,7 +227,7 @@ func (s *StudioService) addJackpots(ctx context.Context, state *registry.State, 
 		return
 	}
 	lines, err := s.Returns.CheckRelease(ctx, state, r)
-	if m.Shown = append(m.Shown, lines...); err != nil {
+	if m.Shown = append(m.Shown, lines...); err != nil && r.Phase != registry.Live {
 		m.Warnings = append(m.Warnings, "the release cannot go into play until its RTP with every jackpot is known to be at most 100%")
 	}
 }

@@ -10,7 +10,7 @@ func Message(r *registry.Release, seq uint64) *edgereelv1.Release {
 	m := &edgereelv1.Release{
 		Game: r.Game, Version: r.Version, Family: r.Family, Variant: r.Variant, Studio: r.Studio, KeyId: r.KeyID, State: string(r.Phase),
 		CanaryShareX10000: r.ShareX10000, Module: text(r.Module), Envelope: text(r.Envelope), ParSheet: text(r.ParSheet), Report: text(r.Report),
-		ModuleBytes: uint64(r.ModuleBytes), RegistrySeq: seq, FrontEnd: text(r.FrontEnd), Unproved: r.Unproved, Revises: r.Revises(),
+		ModuleBytes: uint64(r.ModuleBytes), RegistrySeq: seq, FrontEnd: text(r.FrontEnd), Unproved: r.Unproved, Revises: r.Revises(), Replaced: r.Replaced,
 	}
 	for _, x := range r.Modes {
 		m.Modes = append(m.Modes, &edgereelv1.Mode{Name: x.Name, CostX100: uint32(x.CostX100), Rtp: x.RTP, MaxWinX: uint64(x.MaxWinX)})

@@ -11,9 +11,11 @@ export function Alarms({ release: { game, version, alarms = [] } }: { release: R
   if (alarms.length === 0) return null;
   return (
     <>
-      <h2>RTP alarms</h2>
+      <h2>
+        RTP alarms of {game} {version}
+      </h2>
       <Table
-        label="RTP alarms"
+        label={`RTP alarms of ${game} ${version}`}
         head={["Mode", "State", "Since (UTC)", "Evidence"]}
         rows={alarms.map((alarm) => [
           alarm.mode,
@@ -25,8 +27,8 @@ export function Alarms({ release: { game, version, alarms = [] } }: { release: R
       />
       <p class="quiet">
         Only a suspended mode refuses new rounds, and its open rounds can still be finished. Look for the cause with{" "}
-        <code>{`edgereel studio check ${game}@${version}`}</code>. An administrator can then roll the release back, or
-        clear the alarm with <code>edgereel studio approve --clear-alarm</code>.
+        <code>{`edgereel studio check ${game}@${version}`}</code>. An administrator can then roll the release back,
+        retire it, or clear the alarm.
       </p>
     </>
   );

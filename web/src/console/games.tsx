@@ -2,11 +2,16 @@ import { count, moment, percent, plural } from "../common/format";
 import { State, Table } from "../common/parts";
 import { usePoll } from "../common/poll";
 import { actedBy } from "./actor";
-import { AlarmState } from "./alarms";
+import { AlarmState, Alarms } from "./alarms";
 import { type Api, sum } from "./api";
 import { Claim, Unproved } from "./claim";
 import { leftOut } from "./coverage";
-import { ReleaseState, ReleaseView } from "./release";
+import { Decisions } from "./decisions";
+import { Desk, OpenForm, useFreshKey } from "./desk";
+import { readDocument } from "./documents";
+import { ReleaseView } from "./release";
+import { findReleases, ReleasePages, ReleaseSearch } from "./release-search";
+import { ReleaseState, stateName } from "./release-state";
 import { linkTo, type Route } from "./route";
 import type { Release } from "./schema";
 
@@ -15,29 +20,15 @@ const promise = "Each game pays its declared RTP";
 const deviations = 3.29;
 /** With fewer rounds than this, rare large wins make the normal approximation meaningless. */
 const leastRounds = 10_000;
-/** Each release in play costs a call to every voter, so a large catalogue is shown in pages. */
-const pageReleases = 500;
 
 interface Sheet {
   modes?: { name: string; sd?: string; rtp_worst?: string; rtp_optimal?: string }[];
 }
 
-/** A cache of PAR sheets by digest. The content for a digest never changes. */
-const sheets = new Map<string, Sheet>([["", {}]]);
-
-async function sheetOf(api: Api, digest: string): Promise<Sheet> {
-  for (let text = ""; !sheets.has(digest);) {
-    const { data, size } = await api.any("StudioService/GetBlob", { digest, offset: String(text.length) });
-    text += atob(data);
-    if (text.length >= Number(size)) sheets.set(digest, JSON.parse(text.slice(text.indexOf("{"))));
-  }
-  return sheets.get(digest) ?? {};
-}
-
 async function returnsOf(api: Api, { game, version, modes, parSheet, alarms = [] }: Release) {
   const [{ shards }, sheet] = await Promise.all([
     api.any("StudioService/GetRelease", { game, version }),
-    sheetOf(api, parSheet).catch((): Sheet => ({})),
+    readDocument<Sheet>(api, parSheet).catch((): Sheet => ({})),
   ]);
   return modes.map(({ name, rtp }) => {
     const tallies = shards.flatMap((s) => s.tallies).filter((t) => t.version === version && t.mode === name);
@@ -67,35 +58,69 @@ async function returnsOf(api: Api, { game, version, modes, parSheet, alarms = []
 }
 
 export function Games({ api, route: { view, query } }: { api: Api; route: Route }) {
-  if (view === "release") return <ReleaseView api={api} game={query.game ?? ""} version={query.version ?? ""} />;
-  return <Overview api={api} fromGame={query.from ?? ""} />;
+  return (
+    <Desk key={JSON.stringify([view, query])}>
+      {view === "release" ? (
+        <ReleaseView api={api} game={query.game ?? ""} version={query.version ?? ""} />
+      ) : (
+        <Overview api={api} query={query} />
+      )}
+    </Desk>
+  );
 }
 
-function Overview({ api, fromGame }: { api: Api; fromGame: string }) {
+async function readOverview(api: Api, query: Route["query"]) {
+  const found = await findReleases(api, query);
+  const played = found.releases.filter(({ state, pinned }) => state === "live" || state === "canary" || pinned);
+  const [returns, statuses] = await Promise.all([
+    Promise.all(played.map((release) => returnsOf(api, release))),
+    // GetRelease omits shards without a leader. Only an auditor can list the shards to detect that.
+    api.roles.includes("auditor") ? api.each("ClusterService/Status").catch(() => []) : undefined,
+  ]);
+  return {
+    ...found,
+    played,
+    modes: returns.flat().map((m) => ({ ...m, gap: statuses && leftOut(statuses, m.shards) })),
+  };
+}
+
+type Read = Awaited<ReturnType<typeof readOverview>>;
+
+/** An open form stays on the page while the releases cannot be read, because its outcome may be unknown. */
+function Overview({ api, query }: { api: Api; query: Route["query"] }) {
+  const { value, error } = usePoll(useFreshKey("releases"), 5000, () => readOverview(api, query));
   const auditor = api.roles.includes("auditor");
-  const { value, error } = usePoll(`releases ${fromGame}`, 5000, async () => {
-    const { releases, nextGame } = await api.any("StudioService/ListReleases", { fromGame, pageReleases });
-    const played = releases.filter(({ state, pinned }) => state === "live" || state === "canary" || pinned);
-    const [returns, statuses] = await Promise.all([
-      Promise.all(played.map((release) => returnsOf(api, release))),
-      // GetRelease omits shards without a leader. Only an auditor can list the shards to detect that.
-      auditor ? api.each("ClusterService/Status").catch(() => []) : undefined,
-    ]);
-    return {
-      releases,
-      nextGame,
-      modes: returns.flat().map((m) => ({ ...m, gap: statuses && leftOut(statuses, m.shards) })),
-    };
-  });
-  if (!value) return <Unproved promise={promise} error={error} />;
-  const { releases, nextGame, modes } = value;
-  const partial = Boolean(fromGame || nextGame);
+  return (
+    <>
+      {value ? <Verdict read={value} query={query} auditor={auditor} /> : <Unproved promise={promise} error={error} />}
+      {value?.played
+        .filter(({ alarms }) => alarms?.length > 0)
+        .map((release) => (
+          <div key={`${release.game} ${release.version}`}>
+            <Alarms release={release} />
+            <Decisions api={api} release={release} versions={value.all.filter(({ game }) => game === release.game)} />
+          </div>
+        ))}
+      <OpenForm />
+      <ReleaseSearch query={query} />
+      {value && <Tables read={value} auditor={auditor} />}
+    </>
+  );
+}
+
+function Verdict({
+  read: { all, nextGame, modes },
+  query,
+  auditor,
+}: {
+  read: Read;
+  query: Route["query"];
+  auditor: boolean;
+}) {
+  const [paged, filtered] = [Boolean(query.from || nextGame), Boolean(query.search || query.state)];
   const gap = modes.find((m) => m.gap)?.gap;
   const [judged, outside] = [modes.filter((m) => m.band !== undefined), modes.filter((m) => m.outside)];
   const alarmed = modes.filter((m) => m.alarm);
-  // Sorting by the number of rounds would reorder the rows while the user reads them.
-  const weight = (m: (typeof modes)[number]) =>
-    (m.alarm ? 4 : 0) + Number(m.outside) + Number(m.band !== undefined) + Math.sign(m.rounds);
   return (
     <>
       <Claim
@@ -105,7 +130,7 @@ function Overview({ api, fromGame }: { api: Api; fromGame: string }) {
             ? "act"
             : outside.length > 0 || gap
               ? "held"
-              : judged.length > 0 && auditor && !partial
+              : judged.length > 0 && auditor && !paged && !filtered
                 ? "good"
                 : "none"
         }
@@ -115,12 +140,23 @@ function Overview({ api, fromGame }: { api: Api; fromGame: string }) {
         {judged.length - outside.length} inside the band, {outside.length} outside, {modes.length - judged.length} not
         evaluated yet. {auditor ? gap : "The auditor role is needed to confirm that all shards are included."}
       </Claim>
-      {partial && (
+      {filtered && <p>This page covers only the releases that match the filters.</p>}
+      {paged && (
         <p>
-          This page covers only the games from {releases[0]?.game} to {releases.at(-1)?.game}.{" "}
-          {nextGame && <a href={linkTo("games", { from: nextGame })}>Show the next games</a>}
+          This page covers only the games from {all[0]?.game} to {all.at(-1)?.game}.{" "}
+          <ReleasePages query={query} nextGame={nextGame} />
         </p>
       )}
+    </>
+  );
+}
+
+function Tables({ read: { releases, modes }, auditor }: { read: Read; auditor: boolean }) {
+  // Sorting by the number of rounds would reorder the rows while the user reads them.
+  const weight = (m: (typeof modes)[number]) =>
+    (m.alarm ? 4 : 0) + Number(m.outside) + Number(m.band !== undefined) + Math.sign(m.rounds);
+  return (
+    <>
       <h2>Return to player</h2>
       <Table
         label="Return to player"
@@ -165,7 +201,7 @@ function Overview({ api, fromGame }: { api: Api; fromGame: string }) {
               <ReleaseState release={r} />
               {r.revisions
                 ?.filter(({ lastStep }) => ["checked", "needs_review", "approved", "live"].includes(lastStep.state))
-                .map(({ version, lastStep }) => `; ${version} ${lastStep.state.replace("_", " ")}`)}
+                .map(({ version, lastStep }) => `; ${version} ${stateName(lastStep.state)}`)}
             </>,
             r.studio,
             <code title={r.module}>{r.module.slice(0, 12)}</code>,

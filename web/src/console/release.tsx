@@ -1,26 +1,16 @@
-import { useState } from "preact/hooks";
-import { moment, percent, plural } from "../common/format";
-import { State, Table } from "../common/parts";
+import { moment, percent } from "../common/format";
+import { Table } from "../common/parts";
 import { usePoll } from "../common/poll";
-import { messageOf } from "../common/site";
 import { actedBy } from "./actor";
 import { Alarms } from "./alarms";
-import { type Api, Refusal } from "./api";
+import type { Api } from "./api";
+import { Checks } from "./checks";
+import { Decisions } from "./decisions";
+import { OpenForm, useFreshKey } from "./desk";
+import { ReleaseState, stateName } from "./release-state";
 import { linkTo } from "./route";
 import { RulesChanges } from "./rules-changes";
 import type { Release } from "./schema";
-
-export function ReleaseState({ release: { state, check, canaryShareX10000 } }: { release: Release }) {
-  if (state === "needs_review") return <State tone="held">needs review</State>;
-  if (!check) return <>{state === "canary" ? `canary for ${canaryShareX10000 / 100} %` : state}</>;
-  const minutes = Math.ceil(Number(check.remainingMs) / 60_000);
-  return (
-    <>
-      checking on {check.node}: {check.stage}
-      {minutes > 0 && `, about ${plural(minutes, "minute")} left`}
-    </>
-  );
-}
 
 function Sentences({ title, list }: { title: string; list: string[] }) {
   if (list.length === 0) return null;
@@ -32,45 +22,6 @@ function Sentences({ title, list }: { title: string; list: string[] }) {
           <li key={sentence}>{sentence}</li>
         ))}
       </ul>
-    </>
-  );
-}
-
-function Acceptance({ api, release: { game, version }, digest }: { api: Api; release: Release; digest: string }) {
-  const [busy, setBusy] = useState(false);
-  const [error, setError] = useState("");
-  const submit = (event: SubmitEvent) => {
-    event.preventDefault();
-    const form = new FormData(event.target as HTMLFormElement);
-    const [person, reason] = [String(form.get("person")), String(form.get("reason"))];
-    setBusy(true);
-    setError("");
-    api
-      .any("StudioService/MoveRelease", { game, version, to: "approved", acceptReport: digest, person, reason })
-      .catch((cause) => {
-        setBusy(false);
-        setError(
-          `${cause instanceof Refusal ? "Refused" : "Not confirmed, so check the history"}: ${messageOf(cause)}`,
-        );
-      });
-  };
-  return (
-    <>
-      <p class="quiet">Your reason stays in the release's history and in the audit log.</p>
-      <form class="row" onSubmit={submit}>
-        <label>
-          Your name <input name="person" size={14} maxLength={128} required />
-        </label>
-        <label>
-          Reason <input name="reason" size={30} maxLength={512} autocomplete="off" required />
-        </label>
-        <button type="submit" disabled={busy}>
-          Accept the open points and approve
-        </button>
-      </form>
-      <p role="alert" class="held">
-        {error}
-      </p>
     </>
   );
 }
@@ -102,7 +53,7 @@ function Revisions({ release: { game, revisions, switches } }: { release: Releas
         rows={revisions.map(({ version, lastStep }) => [
           version,
           <a href={linkTo("games/release", { game, version })}>{version}</a>,
-          lastStep.state.replace("_", " "),
+          stateName(lastStep.state),
           moment(lastStep.atMs),
           actedBy(lastStep),
         ])}
@@ -115,15 +66,17 @@ function Revisions({ release: { game, revisions, switches } }: { release: Releas
   );
 }
 
-/** One release or revision: the result of its check, its history and, if it needs review, its approval. */
+/** One release or revision: the result of its check, its history, and the decisions that are open. */
 export function ReleaseView({ api, game, version }: { api: Api; game: string; version: string }) {
-  const { value, error } = usePoll(`release ${game} ${version}`, 2000, () =>
-    api.any("StudioService/GetRelease", { game, version }),
+  const { value, error } = usePoll(useFreshKey(`release ${game} ${version}`), 2000, () =>
+    Promise.all([
+      api.any("StudioService/GetRelease", { game, version }),
+      api.any("StudioService/ListReleases", { game }),
+    ]),
   );
-  const release = value?.release;
+  const [release, versions = []] = [value?.[0].release, value?.[1].releases];
   const review = release?.review;
   const outdated = Boolean(review?.newComparison) && ["checked", "approved"].includes(release?.state ?? "");
-  const digest = review?.newComparison || (release?.report ?? "");
   return (
     <>
       <h1>
@@ -140,6 +93,8 @@ export function ReleaseView({ api, game, version }: { api: Api; game: string; ve
         </p>
       )}
       {release && <Alarms release={release} />}
+      {release && <Decisions api={api} release={release} versions={versions} />}
+      <OpenForm />
       <JackpotShares api={api} game={game} />
       {review && (
         <>
@@ -153,17 +108,7 @@ export function ReleaseView({ api, game, version }: { api: Api; game: string; ve
           <Sentences title="Other pushes that did not pass" list={review.earlier} />
         </>
       )}
-      {review && (release.state === "needs_review" || outdated) && (
-        <>
-          <h2>Approval</h2>
-          {api.roles.includes("admin") ? (
-            // A new report or comparison clears the form, so that a reason is never sent for one that was not read.
-            <Acceptance key={version + digest} api={api} release={release} digest={digest} />
-          ) : (
-            <p class="quiet">Accepting the open points needs a token with the role admin.</p>
-          )}
-        </>
-      )}
+      {release?.report && <Checks api={api} report={release.report} />}
       {release && <Revisions release={release} />}
       <h2>History</h2>
       <Table
@@ -172,7 +117,7 @@ export function ReleaseView({ api, game, version }: { api: Api; game: string; ve
         rows={(release?.history ?? []).map((step, i) => [
           i,
           moment(step.atMs),
-          step.acceptedReport ? "approved with open points" : step.state.replace("_", " "),
+          step.acceptedReport ? "approved with open points" : stateName(step.state, step.shareX10000),
           actedBy(step),
           <div class="reason">{step.reason}</div>,
         ])}

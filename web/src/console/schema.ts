@@ -216,7 +216,7 @@ export interface ReleaseReview { summary: string; shown: string[]; open: string[
 export interface RtpAlarm { mode: string; kind: string; reason: string; atMs: string; suspended: boolean }
 export interface ReleaseRevision { version: string; lastStep: ReleaseStep }
 export interface RevisionSwitch { version: string; atMs: string }
-export interface Release { game: string; version: string; family: string; variant: string; studio: string; keyId: string; state: string; canaryShareX10000: number; module: string; envelope: string; parSheet: string; report: string; moduleBytes: string; modes: Mode[]; history: ReleaseStep[]; registrySeq: string; frontEnd: string; unproved: boolean; check: CheckProgress; review: ReleaseReview; alarms: RtpAlarm[]; pinned: boolean; revises: string; revisions: ReleaseRevision[]; switches: RevisionSwitch[] }
+export interface Release { game: string; version: string; family: string; variant: string; studio: string; keyId: string; state: string; canaryShareX10000: number; module: string; envelope: string; parSheet: string; report: string; moduleBytes: string; modes: Mode[]; history: ReleaseStep[]; registrySeq: string; frontEnd: string; unproved: boolean; check: CheckProgress; review: ReleaseReview; alarms: RtpAlarm[]; pinned: boolean; revises: string; revisions: ReleaseRevision[]; switches: RevisionSwitch[]; replaced: boolean }
 export interface ListReleasesResponse { releases: Release[]; registrySeq: string; nextGame: string }
 export interface GetReleaseRequest { game: string; version: string }
 export interface ModeTally { version: string; mode: string; rounds: string; incidents: string; returnX1000000: string }

@@ -1,0 +1,82 @@
+// The moves that the registry allows from a release's state, as in node/registry/move.go and revision.go.
+
+import type { Release } from "./schema";
+
+export interface Move {
+  label: string;
+  /** What the administrator confirms. */
+  effect: string;
+  request: { to: string; acceptReport?: string } | { clearAlarm: string };
+}
+
+/**
+ * Returns the moves of a release or a revision, and a sentence for each that something other than its state
+ * prevents. `versions` are the releases of its game, and `pushed` is true if the token has pushed it.
+ */
+export function movesOf(release: Release, versions: Release[], pushed: boolean) {
+  const { state, revises, replaced, review } = release;
+  const [moves, obstacles] = [[] as Move[], new Set<string>()];
+  const offer = (from: boolean, label: string, effect: string, request: Move["request"], obstacle?: string | false) => {
+    if (from) obstacle ? obstacles.add(obstacle) : moves.push({ label, effect, request });
+  };
+  const is = (...states: string[]) => states.includes(state);
+  const others = revises ? [] : versions.filter(({ version }) => version !== release.version);
+  const canary = others.find((other) => other.state === "canary");
+  const inCanary = canary && `Version ${canary.version} is a canary. Promote it or roll it back first.`;
+  const outdated = Boolean(review?.newComparison);
+  const acceptReport = review?.newComparison || (release.unproved ? release.report : "");
+  offer(
+    is("checked", "needs_review", "rolled_back", "retired") || (is("approved") && outdated),
+    acceptReport ? "Accept the open points and approve" : "Approve",
+    "Players get it only after a further step.",
+    { to: "approved", acceptReport },
+    pushed && "You pushed it, so it needs a second approver.",
+  );
+  offer(is("draft", "needs_review") || (is("checked") && revises !== ""), "Reject", "The studio can push it again.", {
+    to: "rejected",
+  });
+  offer(
+    is("approved", "canary") && !revises,
+    is("canary") ? "Change the share" : "Start a canary",
+    "The cluster rolls a canary back by itself if it fails, is slow or deviates from its PAR sheet.",
+    { to: "canary" },
+    inCanary,
+  );
+  offer(
+    is("approved", "canary") && !outdated,
+    "Promote",
+    revises
+      ? "All players of its release get its front end and rules."
+      : "New rounds use it in every region, except at brands that pin a version.",
+    { to: "live" },
+    inCanary,
+  );
+  // A node of v0.8.0 does not report `replaced`, and then the registry decides.
+  const alone = is("live") && !revises && others.every((other) => other.replaced === false);
+  offer(
+    is("canary", "live"),
+    "Roll back",
+    revises
+      ? "Players get the previous front end and rules."
+      : `${is("live") ? "The previous version becomes live again" : "The canary stops"}. Open rounds can still be finished.`,
+    { to: "rolled_back" },
+    alone && "There is no earlier version to roll back to.",
+  );
+  offer(
+    is("checked", "approved") || (is("live") && !revises) || (is("retired") && replaced),
+    "Retire",
+    is("live")
+      ? "The game then accepts no new rounds. Open rounds can still be finished."
+      : "No rollback restores it, and no catalogue can pin it.",
+    { to: "retired" },
+    is("live") && inCanary,
+  );
+  for (const { mode } of release.alarms ?? [])
+    offer(
+      true,
+      `Clear the alarm of mode ${mode}`,
+      "The mode takes new rounds, and only those can raise the alarm again.",
+      { clearAlarm: mode },
+    );
+  return { moves, obstacles: [...obstacles] };
+}
