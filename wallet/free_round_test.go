@@ -58,7 +58,7 @@ func TestGrant_Refusals(t *testing.T) {
 	}
 	low := w.grantOp(id, "new")
 	low.StakeMinor = 5
-	if got, want := w.one(low).Detail, `the stake is 0.05 EUR; game "lines" takes 0.10 EUR to 100.00 EUR`; got != want {
+	if got, want := w.refused(wallet.NotApplied, wallet.CodeStakeLimit, low).Detail, `the stake is 0.05 EUR; game "lines" takes 0.10 EUR to 100.00 EUR`; got != want {
 		t.Errorf("the refusal says %q, want %q", got, want)
 	}
 }
