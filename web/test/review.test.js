@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { audit, button, cells, go, hash, origin, sees, tab } from "./browser.js";
+import { audit, button, cells, go, hash, origin, rows, sees, tab } from "./browser.js";
 
 test("an approver reads what is open and accepts it with a reason", async (t) => {
   const page = await tab(t);
   await page.goto(`${origin}/console${hash}`);
   await go(page, "Games");
-  await sees(page, "needs review");
+  await rows(page, "Releases").getByText("needs review").waitFor();
   await go(page, "1.0.1");
   await sees(page, "What is open");
   await audit(page, "release-review");
