@@ -1734,9 +1734,11 @@ func (x *ListReleasesResponse) GetNextGame() string {
 }
 
 type GetReleaseRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Game          string                 `protobuf:"bytes,1,opt,name=game,proto3" json:"game,omitempty"`
-	Version       string                 `protobuf:"bytes,2,opt,name=version,proto3" json:"version,omitempty"`
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Game    string                 `protobuf:"bytes,1,opt,name=game,proto3" json:"game,omitempty"`
+	Version string                 `protobuf:"bytes,2,opt,name=version,proto3" json:"version,omitempty"`
+	// Omit a release's review, which takes reading its report. Set it to poll the tallies of many games.
+	WithoutReview bool `protobuf:"varint,3,opt,name=without_review,json=withoutReview,proto3" json:"without_review,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1783,6 +1785,13 @@ func (x *GetReleaseRequest) GetVersion() string {
 		return x.Version
 	}
 	return ""
+}
+
+func (x *GetReleaseRequest) GetWithoutReview() bool {
+	if x != nil {
+		return x.WithoutReview
+	}
+	return false
 }
 
 type GetReleaseResponse struct {
@@ -2417,10 +2426,11 @@ const file_edgereel_v1_studio_proto_rawDesc = "" +
 	"\x14ListReleasesResponse\x120\n" +
 	"\breleases\x18\x01 \x03(\v2\x14.edgereel.v1.ReleaseR\breleases\x12!\n" +
 	"\fregistry_seq\x18\x02 \x01(\x04R\vregistrySeq\x12\x1b\n" +
-	"\tnext_game\x18\x03 \x01(\tR\bnextGame\"A\n" +
+	"\tnext_game\x18\x03 \x01(\tR\bnextGame\"h\n" +
 	"\x11GetReleaseRequest\x12\x12\n" +
 	"\x04game\x18\x01 \x01(\tR\x04game\x12\x18\n" +
-	"\aversion\x18\x02 \x01(\tR\aversion\"\x9c\x01\n" +
+	"\aversion\x18\x02 \x01(\tR\aversion\x12%\n" +
+	"\x0ewithout_review\x18\x03 \x01(\bR\rwithoutReview\"\x9c\x01\n" +
 	"\x12GetReleaseResponse\x12.\n" +
 	"\arelease\x18\x01 \x01(\v2\x14.edgereel.v1.ReleaseR\arelease\x121\n" +
 	"\x06shards\x18\x02 \x03(\v2\x19.edgereel.v1.ShardReleaseR\x06shards\x12#\n" +

@@ -212,12 +212,16 @@ func (s *StudioService) GetRelease(ctx context.Context, req *edgereelv1.GetRelea
 	}
 	shards, silent := releasesIn(s.Tallies.Tallies(ctx, req.GetGame()), req.GetGame(), s.Tallies.Roster.Shards())
 	m.Check = s.Progress(r)
+	res := &edgereelv1.GetReleaseResponse{Release: m, Shards: shards, SilentShards: silent}
+	if req.GetWithoutReview() {
+		return res, nil
+	}
 	if report := s.Report(ctx, r); report != nil {
 		m.Review = review.Of(state.Game(r.Game), r, report)
 		s.addJackpots(ctx, state, r, m.GetReview())
 		sheets.AddChanges(ctx, state, r, m.GetReview())
 	}
-	return &edgereelv1.GetReleaseResponse{Release: m, Shards: shards, SilentShards: silent}, nil
+	return res, nil
 }
 
 // addJackpots shows an approver what operators' pools add to a release's RTP. A studio may not

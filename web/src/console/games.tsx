@@ -27,7 +27,7 @@ interface Sheet {
 
 async function returnsOf(api: Api, { game, version, modes, parSheet, alarms = [] }: Release) {
   const [{ shards }, sheet] = await Promise.all([
-    api.any("StudioService/GetRelease", { game, version }),
+    api.any("StudioService/GetRelease", { game, version, withoutReview: true }),
     readDocument<Sheet>(api, parSheet).catch((): Sheet => ({})),
   ]);
   return modes.map(({ name, rtp }) => {

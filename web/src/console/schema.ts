@@ -218,7 +218,7 @@ export interface ReleaseRevision { version: string; lastStep: ReleaseStep }
 export interface RevisionSwitch { version: string; atMs: string }
 export interface Release { game: string; version: string; family: string; variant: string; studio: string; keyId: string; state: string; canaryShareX10000: number; module: string; envelope: string; parSheet: string; report: string; moduleBytes: string; modes: Mode[]; history: ReleaseStep[]; registrySeq: string; frontEnd: string; unproved: boolean; check: CheckProgress; review: ReleaseReview; alarms: RtpAlarm[]; pinned: boolean; revises: string; revisions: ReleaseRevision[]; switches: RevisionSwitch[]; replaced: boolean }
 export interface ListReleasesResponse { releases: Release[]; registrySeq: string; nextGame: string }
-export interface GetReleaseRequest { game: string; version: string }
+export interface GetReleaseRequest { game: string; version: string; withoutReview: boolean }
 export interface ModeTally { version: string; mode: string; rounds: string; incidents: string; returnX1000000: string }
 export interface ShardRelease { shard: number; liveVersion: string; canaryVersion: string; canaryShareX10000: number; enabled: boolean; quarantined: boolean; tallies: ModeTally[]; pinnedVersions: string[] }
 export interface GetReleaseResponse { release: Release; shards: ShardRelease[]; silentShards: number[] }

@@ -1,5 +1,6 @@
 import { createContext } from "preact";
 import { useContext, useLayoutEffect } from "preact/hooks";
+import { download } from "../../common/download";
 import { count, moment } from "../../common/format";
 import { State, Table } from "../../common/parts";
 import type { ReportCoverage } from "../schema";
@@ -50,7 +51,7 @@ interface Props<Row> {
 
 /** A report's table, with a button that downloads it. */
 export function Sheet<Row>({ title, coverage, rows, columns, note }: Props<Row>) {
-  const download = () => {
+  const save = () => {
     const { fromDay, toDay, provisional, missingRecords, restatements } = coverage;
     const name = [
       title.toLowerCase().replace(/\W+/g, "-"),
@@ -60,15 +61,13 @@ export function Sheet<Row>({ title, coverage, rows, columns, note }: Props<Row>)
       missingRecords !== "0" && "incomplete",
       restatements.length > 0 && "restated",
     ];
-    const href = URL.createObjectURL(new Blob([toCSV(columns, rows)], { type: "text/csv" }));
-    Object.assign(document.createElement("a"), { href, download: `${name.filter(Boolean).join("_")}.csv` }).click();
-    URL.revokeObjectURL(href);
+    download(`${name.filter(Boolean).join("_")}.csv`, "text/csv", toCSV(columns, rows));
   };
   return (
     <>
       <div class="row titled">
         <h2>{title}</h2>
-        <button type="button" aria-label={`Download CSV: ${title}`} onClick={download}>
+        <button type="button" aria-label={`Download CSV: ${title}`} onClick={save}>
           Download CSV
         </button>
       </div>
