@@ -3,6 +3,7 @@ package api
 import (
 	"errors"
 	"fmt"
+	"time"
 
 	"connectrpc.com/connect/v2"
 	"connectrpc.com/connect/v2/connectproto"
@@ -46,6 +47,22 @@ func DetailedError(detail *edgereelv1.ErrorDetail, status connect.Code, format s
 	text := fmt.Errorf(format, args...)
 	message := EffectWord(detail.GetEffect()) + ": " + detail.GetCode() + ": " + text.Error()
 	return withDetail(connect.NewError(status, message), detail).WithCause(errors.Unwrap(text))
+}
+
+// WithBlock adds the term of a player's block to a refusal. The term may be nil.
+func WithBlock(refusal error, term *edgereelv1.BlockTerm) error {
+	failure, ok := errors.AsType[*connect.Error](refusal)
+	if !ok || term == nil {
+		return refusal
+	}
+	detail, message := DetailOf(refusal), failure.Message()
+	detail.Block = term
+	if untilMS := term.GetUntilMs(); term.GetSelfExclusion() && untilMS == 0 {
+		message += "; the self-exclusion is permanent"
+	} else if term.GetSelfExclusion() {
+		message += "; the self-exclusion can be lifted from " + time.UnixMilli(untilMS).UTC().Format(time.RFC3339)
+	}
+	return withDetail(connect.NewError(failure.Code(), message), detail)
 }
 
 func withDetail(err *connect.Error, detail *edgereelv1.ErrorDetail) *connect.Error {

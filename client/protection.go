@@ -44,3 +44,6 @@ func (e *Error) Limit() (kind string, resumeAt time.Time) {
 	}
 	return detail.GetLimit(), resumeAt
 }
+
+// Block returns what the player may be told about the block that refused a call, or nil.
+func (e *Error) Block() *edgereelv1.BlockTerm { return api.DetailOf(e.Err).GetBlock() }

@@ -54,6 +54,8 @@ func TestLaunch(t *testing.T) {
 		loopback.Step(t, "limits follow the player", c.testLimitsFollowThePlayer)
 		loopback.Step(t, "sign-out", c.testSignOut)
 		loopback.Step(t, "blocked demo", c.testBlockedDemo)
+		loopback.Step(t, "a block's term", c.testBlockTerm)
+		loopback.Step(t, "ended free rounds", c.testEndedFreeRounds)
 		loopback.Step(t, "front ends", c.testFrontEnds)
 		loopback.Step(t, "demo allowance", c.testDemoAllowance)
 		loopback.Step(t, "jackpot terms", c.testJackpotTerms)

@@ -252,6 +252,17 @@ func (list BlockRecords) resumeAtMS(what Blocked) (ms int64) {
 	return ms
 }
 
+// Term returns what a blocked player may know: whether a self-exclusion is in force, and the end
+// of the longest one's term. Otherwise it returns when play resumes. The time is 0 if there is none.
+func (list BlockRecords) Term(nowMS int64) (selfExclusion bool, untilMS int64) {
+	for _, b := range slices.Backward(list.selfExclusions()) {
+		if b.Active(nowMS) {
+			return true, b.UntilMS
+		}
+	}
+	return false, list.resumeAtMS(BlockedPlay)
+}
+
 func (list BlockRecords) valid() bool {
 	return len(list) <= maxCopiedBlocks && !slices.ContainsFunc(list, func(b BlockRecord) bool {
 		return !validName(b.ID) || !b.valid() || b.Blocked&^blockedAll != 0 || b.Blocked&BlockedPlay == 0 ||

@@ -32,7 +32,7 @@ func (g *Gateway) bindDemo(ctx context.Context, player string, launch *token.Lau
 	}
 	found, err := g.readDirectory(ctx, shard, &edgereelv1.ReadDirectoryRequest{Person: person[:]}, leaderFirst)
 	if found.GetBlocked() {
-		return api.Refuse("player_blocked", "the operator has blocked this player")
+		return api.WithBlock(api.Refuse("player_blocked", "the operator has blocked this player"), found.GetBlock())
 	}
 	return err
 }
@@ -43,10 +43,14 @@ func (g *Gateway) checkDemoOwner(ctx context.Context, launch *token.Launch) erro
 		return nil
 	}
 	generation, err := g.tokenGeneration(ctx, launch.OwnerWallet)
-	if generation > launch.OwnerGeneration {
-		return api.Refuse("token_revoked", "the operator has revoked this token")
+	if generation <= launch.OwnerGeneration {
+		return err
 	}
-	return err
+	// If the player is blocked, the refusal of a real launch has the term.
+	id, _ := wallet.ParseID(launch.OwnerWallet) // tokenGeneration has validated it
+	check := &edgereelv1.CheckLaunchRequest{Wallet: launch.OwnerWallet, Game: launch.Game}
+	refusal := g.callAsOperator(ctx, g.cfg.Router.Slots().Of(id.Slot()), check, &edgereelv1.CheckLaunchResponse{})
+	return api.WithBlock(api.Refuse("token_revoked", "the operator has revoked this token"), api.DetailOf(refusal).GetBlock())
 }
 
 // tokenGeneration returns 0 for a wallet that is not open yet.

@@ -269,8 +269,9 @@ func hideOtherGames(by *edgereelv1.Principal, w *edgereelv1.Wallet) {
 		return
 	}
 	w.Sessions = slices.DeleteFunc(w.Sessions, func(s *edgereelv1.Session) bool { return s.GetGame() != game })
-	w.FreeRounds = slices.DeleteFunc(w.FreeRounds, func(f *edgereelv1.FreeRounds) bool { return !slices.Contains(f.GetGames(), game) })
-	for _, grant := range w.GetFreeRounds() {
+	isOther := func(f *edgereelv1.FreeRounds) bool { return !slices.Contains(f.GetGames(), game) }
+	w.FreeRounds, w.EndedFreeRounds = slices.DeleteFunc(w.FreeRounds, isOther), slices.DeleteFunc(w.EndedFreeRounds, isOther)
+	for _, grant := range slices.Concat(w.GetFreeRounds(), w.GetEndedFreeRounds()) {
 		grant.Games = []string{game}
 	}
 }

@@ -90,13 +90,16 @@ func (s *Service) listFreeRounds(ctx context.Context, call *Call, req *edgereelv
 	return res, nil
 }
 
-func activeGrants(v *wallet.View) (active []*edgereelv1.FreeRounds) {
+// playersGrants leaves out the grants that ended unplayed, which their player may never have seen.
+func playersGrants(v *wallet.View) (active, ended []*edgereelv1.FreeRounds) {
 	for _, g := range v.Grants {
 		if g.State == wallet.GrantActive {
 			active = append(active, grantMessage(&g))
+		} else if g.RoundsPlayed > 0 {
+			ended = append(ended, grantMessage(&g))
 		}
 	}
-	return active
+	return active, ended
 }
 
 func grantMessage(g *wallet.GrantView) *edgereelv1.FreeRounds {

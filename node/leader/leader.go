@@ -225,7 +225,7 @@ func (s *Service) Serve(ctx context.Context, call Call) (proto.Message, error) {
 	if err == nil {
 		return res, nil
 	}
-	answer := APIError(err)
+	answer := api.WithBlock(APIError(err), s.blockBehind(&call, err))
 	if code := api.DetailOf(answer).GetCode(); code == "" || code == string(consensus.CodeInternal) {
 		// Log the cause. It is hidden from the caller because it may be sensitive.
 		s.cfg.Logger.ErrorContext(ctx, "a call failed", "shard", s.cfg.Shard, "request", call.Request.ProtoReflect().Descriptor().Name(), "error", err)

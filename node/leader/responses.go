@@ -27,8 +27,9 @@ func (s *Service) position(r *wallet.Result) *edgereelv1.Position {
 func WalletMessage(v *wallet.View) *edgereelv1.Wallet {
 	w := &edgereelv1.Wallet{
 		Wallet: v.Wallet.String(), Currency: v.Currency.Code, Exponent: uint32(v.Currency.Exponent),
-		BalanceMinor: v.BalanceMinor, HeldMinor: v.HeldMinor, DebtMinor: v.DebtMinor, WalletSeq: v.Seq, FreeRounds: activeGrants(v),
+		BalanceMinor: v.BalanceMinor, HeldMinor: v.HeldMinor, DebtMinor: v.DebtMinor, WalletSeq: v.Seq,
 	}
+	w.FreeRounds, w.EndedFreeRounds = playersGrants(v)
 	w.CarryFraction, w.Seamless, w.ReservedMinor = v.CarryFraction, v.Seamless, v.ReservedMinor
 	w.Limits, w.RealityCheck = limitMessages(v.Limits), realityMessage(v.Reality)
 	if !v.NextCommitment.IsZero() {

@@ -37,7 +37,8 @@ func ReadDirectory(sh *wallet.Shard, req *edgereelv1.ReadDirectoryRequest) *edge
 	}
 	if copy(digest[:], req.GetPerson()) == len(digest) {
 		blocks, err := sh.PlayerBlock(digest)
-		res.Blocked = err != nil || blocks.Blocked|blocks.Records.Blocked(sh.ClockMS()) != 0
+		res.Block = blockTerm(blocks, sh.ClockMS())
+		res.Blocked = err != nil || res.GetBlock() != nil
 	}
 	return res
 }

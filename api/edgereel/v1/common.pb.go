@@ -102,7 +102,9 @@ type ErrorDetail struct {
 	// is 0 if waiting does not help.
 	ResumeAtMs int64 `protobuf:"varint,6,opt,name=resume_at_ms,json=resumeAtMs,proto3" json:"resume_at_ms,omitempty"`
 	// The nodes at which to retry, if this node is cut off from the area that holds the data.
-	Nodes         []string `protobuf:"bytes,7,rep,name=nodes,proto3" json:"nodes,omitempty"`
+	Nodes []string `protobuf:"bytes,7,rep,name=nodes,proto3" json:"nodes,omitempty"`
+	// With player_blocked and token_revoked, the block that keeps the player from playing, if any.
+	Block         *BlockTerm `protobuf:"bytes,8,opt,name=block,proto3" json:"block,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -186,6 +188,69 @@ func (x *ErrorDetail) GetNodes() []string {
 	return nil
 }
 
+func (x *ErrorDetail) GetBlock() *BlockTerm {
+	if x != nil {
+		return x.Block
+	}
+	return nil
+}
+
+// BlockTerm is what a player may know about their blocks. It has no reason, and does not
+// show a money freeze.
+type BlockTerm struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	SelfExclusion bool                   `protobuf:"varint,1,opt,name=self_exclusion,json=selfExclusion,proto3" json:"self_exclusion,omitempty"`
+	// The end of the term in milliseconds since 1970, or 0 if there is none. A self-exclusion
+	// lasts beyond its term until the operator lifts it.
+	UntilMs       int64 `protobuf:"varint,2,opt,name=until_ms,json=untilMs,proto3" json:"until_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BlockTerm) Reset() {
+	*x = BlockTerm{}
+	mi := &file_edgereel_v1_common_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BlockTerm) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BlockTerm) ProtoMessage() {}
+
+func (x *BlockTerm) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_common_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BlockTerm.ProtoReflect.Descriptor instead.
+func (*BlockTerm) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_common_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *BlockTerm) GetSelfExclusion() bool {
+	if x != nil {
+		return x.SelfExclusion
+	}
+	return false
+}
+
+func (x *BlockTerm) GetUntilMs() int64 {
+	if x != nil {
+		return x.UntilMs
+	}
+	return 0
+}
+
 // Position locates an operation in the ledger. Responses include it so that a history
 // of calls can be checked for linearizability.
 type Position struct {
@@ -209,7 +274,7 @@ type Position struct {
 
 func (x *Position) Reset() {
 	*x = Position{}
-	mi := &file_edgereel_v1_common_proto_msgTypes[1]
+	mi := &file_edgereel_v1_common_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -221,7 +286,7 @@ func (x *Position) String() string {
 func (*Position) ProtoMessage() {}
 
 func (x *Position) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_common_proto_msgTypes[1]
+	mi := &file_edgereel_v1_common_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -234,7 +299,7 @@ func (x *Position) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Position.ProtoReflect.Descriptor instead.
 func (*Position) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_common_proto_rawDescGZIP(), []int{1}
+	return file_edgereel_v1_common_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *Position) GetShard() uint32 {
@@ -325,13 +390,15 @@ type Wallet struct {
 	// The sum of the debits that a restore has undone. Until they are repeated or cancelled, only
 	// the rest of balance_minor can be staked or withdrawn.
 	ReservedMinor int64 `protobuf:"varint,15,opt,name=reserved_minor,json=reservedMinor,proto3" json:"reserved_minor,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	// The latest grants that have ended after at least one round, oldest first.
+	EndedFreeRounds []*FreeRounds `protobuf:"bytes,16,rep,name=ended_free_rounds,json=endedFreeRounds,proto3" json:"ended_free_rounds,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Wallet) Reset() {
 	*x = Wallet{}
-	mi := &file_edgereel_v1_common_proto_msgTypes[2]
+	mi := &file_edgereel_v1_common_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -343,7 +410,7 @@ func (x *Wallet) String() string {
 func (*Wallet) ProtoMessage() {}
 
 func (x *Wallet) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_common_proto_msgTypes[2]
+	mi := &file_edgereel_v1_common_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -356,7 +423,7 @@ func (x *Wallet) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Wallet.ProtoReflect.Descriptor instead.
 func (*Wallet) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_common_proto_rawDescGZIP(), []int{2}
+	return file_edgereel_v1_common_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *Wallet) GetWallet() string {
@@ -464,6 +531,13 @@ func (x *Wallet) GetReservedMinor() int64 {
 	return 0
 }
 
+func (x *Wallet) GetEndedFreeRounds() []*FreeRounds {
+	if x != nil {
+		return x.EndedFreeRounds
+	}
+	return nil
+}
+
 // RealityCheck describes a wallet's play, in all games, since its last break of 30
 // minutes.
 type RealityCheck struct {
@@ -477,7 +551,7 @@ type RealityCheck struct {
 
 func (x *RealityCheck) Reset() {
 	*x = RealityCheck{}
-	mi := &file_edgereel_v1_common_proto_msgTypes[3]
+	mi := &file_edgereel_v1_common_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -489,7 +563,7 @@ func (x *RealityCheck) String() string {
 func (*RealityCheck) ProtoMessage() {}
 
 func (x *RealityCheck) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_common_proto_msgTypes[3]
+	mi := &file_edgereel_v1_common_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -502,7 +576,7 @@ func (x *RealityCheck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RealityCheck.ProtoReflect.Descriptor instead.
 func (*RealityCheck) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_common_proto_rawDescGZIP(), []int{3}
+	return file_edgereel_v1_common_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *RealityCheck) GetNetMinor() int64 {
@@ -545,7 +619,7 @@ type PlayerLimit struct {
 
 func (x *PlayerLimit) Reset() {
 	*x = PlayerLimit{}
-	mi := &file_edgereel_v1_common_proto_msgTypes[4]
+	mi := &file_edgereel_v1_common_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -557,7 +631,7 @@ func (x *PlayerLimit) String() string {
 func (*PlayerLimit) ProtoMessage() {}
 
 func (x *PlayerLimit) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_common_proto_msgTypes[4]
+	mi := &file_edgereel_v1_common_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -570,7 +644,7 @@ func (x *PlayerLimit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlayerLimit.ProtoReflect.Descriptor instead.
 func (*PlayerLimit) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_common_proto_rawDescGZIP(), []int{4}
+	return file_edgereel_v1_common_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *PlayerLimit) GetKind() string {
@@ -653,7 +727,7 @@ type Session struct {
 
 func (x *Session) Reset() {
 	*x = Session{}
-	mi := &file_edgereel_v1_common_proto_msgTypes[5]
+	mi := &file_edgereel_v1_common_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -665,7 +739,7 @@ func (x *Session) String() string {
 func (*Session) ProtoMessage() {}
 
 func (x *Session) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_common_proto_msgTypes[5]
+	mi := &file_edgereel_v1_common_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -678,7 +752,7 @@ func (x *Session) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Session.ProtoReflect.Descriptor instead.
 func (*Session) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_common_proto_rawDescGZIP(), []int{5}
+	return file_edgereel_v1_common_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Session) GetSession() string {
@@ -770,7 +844,7 @@ type GameRules struct {
 
 func (x *GameRules) Reset() {
 	*x = GameRules{}
-	mi := &file_edgereel_v1_common_proto_msgTypes[6]
+	mi := &file_edgereel_v1_common_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -782,7 +856,7 @@ func (x *GameRules) String() string {
 func (*GameRules) ProtoMessage() {}
 
 func (x *GameRules) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_common_proto_msgTypes[6]
+	mi := &file_edgereel_v1_common_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -795,7 +869,7 @@ func (x *GameRules) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GameRules.ProtoReflect.Descriptor instead.
 func (*GameRules) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_common_proto_rawDescGZIP(), []int{6}
+	return file_edgereel_v1_common_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *GameRules) GetBetLevelsMinor() []int64 {
@@ -884,7 +958,7 @@ type PresentationRules struct {
 
 func (x *PresentationRules) Reset() {
 	*x = PresentationRules{}
-	mi := &file_edgereel_v1_common_proto_msgTypes[7]
+	mi := &file_edgereel_v1_common_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -896,7 +970,7 @@ func (x *PresentationRules) String() string {
 func (*PresentationRules) ProtoMessage() {}
 
 func (x *PresentationRules) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_common_proto_msgTypes[7]
+	mi := &file_edgereel_v1_common_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -909,7 +983,7 @@ func (x *PresentationRules) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PresentationRules.ProtoReflect.Descriptor instead.
 func (*PresentationRules) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_common_proto_rawDescGZIP(), []int{7}
+	return file_edgereel_v1_common_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *PresentationRules) GetNoAutoplay() bool {
@@ -974,7 +1048,7 @@ type Round struct {
 
 func (x *Round) Reset() {
 	*x = Round{}
-	mi := &file_edgereel_v1_common_proto_msgTypes[8]
+	mi := &file_edgereel_v1_common_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -986,7 +1060,7 @@ func (x *Round) String() string {
 func (*Round) ProtoMessage() {}
 
 func (x *Round) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_common_proto_msgTypes[8]
+	mi := &file_edgereel_v1_common_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -999,7 +1073,7 @@ func (x *Round) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Round.ProtoReflect.Descriptor instead.
 func (*Round) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_common_proto_rawDescGZIP(), []int{8}
+	return file_edgereel_v1_common_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Round) GetRound() string {
@@ -1110,7 +1184,7 @@ type FreeRounds struct {
 
 func (x *FreeRounds) Reset() {
 	*x = FreeRounds{}
-	mi := &file_edgereel_v1_common_proto_msgTypes[9]
+	mi := &file_edgereel_v1_common_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1122,7 +1196,7 @@ func (x *FreeRounds) String() string {
 func (*FreeRounds) ProtoMessage() {}
 
 func (x *FreeRounds) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_common_proto_msgTypes[9]
+	mi := &file_edgereel_v1_common_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1135,7 +1209,7 @@ func (x *FreeRounds) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FreeRounds.ProtoReflect.Descriptor instead.
 func (*FreeRounds) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_common_proto_rawDescGZIP(), []int{9}
+	return file_edgereel_v1_common_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *FreeRounds) GetGrantId() string {
@@ -1212,7 +1286,7 @@ var File_edgereel_v1_common_proto protoreflect.FileDescriptor
 
 const file_edgereel_v1_common_proto_rawDesc = "" +
 	"\n" +
-	"\x18edgereel/v1/common.proto\x12\vedgereel.v1\x1a\x19edgereel/v1/jackpot.proto\"\xd6\x01\n" +
+	"\x18edgereel/v1/common.proto\x12\vedgereel.v1\x1a\x19edgereel/v1/jackpot.proto\"\x84\x02\n" +
 	"\vErrorDetail\x12+\n" +
 	"\x06effect\x18\x01 \x01(\x0e2\x13.edgereel.v1.EffectR\x06effect\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\tR\x04code\x12\x12\n" +
@@ -1221,7 +1295,11 @@ const file_edgereel_v1_common_proto_rawDesc = "" +
 	"\x05limit\x18\x05 \x01(\tR\x05limit\x12 \n" +
 	"\fresume_at_ms\x18\x06 \x01(\x03R\n" +
 	"resumeAtMs\x12\x14\n" +
-	"\x05nodes\x18\a \x03(\tR\x05nodes\"\xec\x01\n" +
+	"\x05nodes\x18\a \x03(\tR\x05nodes\x12,\n" +
+	"\x05block\x18\b \x01(\v2\x16.edgereel.v1.BlockTermR\x05block\"M\n" +
+	"\tBlockTerm\x12%\n" +
+	"\x0eself_exclusion\x18\x01 \x01(\bR\rselfExclusion\x12\x19\n" +
+	"\buntil_ms\x18\x02 \x01(\x03R\auntilMs\"\xec\x01\n" +
 	"\bPosition\x12\x14\n" +
 	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\rR\x05epoch\x12\x1b\n" +
@@ -1232,7 +1310,7 @@ const file_edgereel_v1_common_proto_rawDesc = "" +
 	"wallet_seq\x18\x05 \x01(\x04R\twalletSeq\x12\"\n" +
 	"\rshard_time_ms\x18\x06 \x01(\x03R\vshardTimeMs\x12!\n" +
 	"\freceipt_salt\x18\a \x01(\tR\vreceiptSalt\x12\x12\n" +
-	"\x04node\x18\b \x01(\tR\x04node\"\xcb\x04\n" +
+	"\x04node\x18\b \x01(\tR\x04node\"\x90\x05\n" +
 	"\x06Wallet\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x1a\n" +
 	"\bcurrency\x18\x02 \x01(\tR\bcurrency\x12\x1a\n" +
@@ -1253,7 +1331,8 @@ const file_edgereel_v1_common_proto_rawDesc = "" +
 	"\x06limits\x18\f \x03(\v2\x18.edgereel.v1.PlayerLimitR\x06limits\x12%\n" +
 	"\x0ecarry_fraction\x18\r \x01(\x03R\rcarryFraction\x12\x1a\n" +
 	"\bseamless\x18\x0e \x01(\bR\bseamless\x12%\n" +
-	"\x0ereserved_minor\x18\x0f \x01(\x03R\rreservedMinor\"J\n" +
+	"\x0ereserved_minor\x18\x0f \x01(\x03R\rreservedMinor\x12C\n" +
+	"\x11ended_free_rounds\x18\x10 \x03(\v2\x17.edgereel.v1.FreeRoundsR\x0fendedFreeRounds\"J\n" +
 	"\fRealityCheck\x12\x1b\n" +
 	"\tnet_minor\x18\x01 \x01(\x03R\bnetMinor\x12\x1d\n" +
 	"\n" +
@@ -1352,38 +1431,41 @@ func file_edgereel_v1_common_proto_rawDescGZIP() []byte {
 }
 
 var file_edgereel_v1_common_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_edgereel_v1_common_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
+var file_edgereel_v1_common_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
 var file_edgereel_v1_common_proto_goTypes = []any{
 	(Effect)(0),               // 0: edgereel.v1.Effect
 	(*ErrorDetail)(nil),       // 1: edgereel.v1.ErrorDetail
-	(*Position)(nil),          // 2: edgereel.v1.Position
-	(*Wallet)(nil),            // 3: edgereel.v1.Wallet
-	(*RealityCheck)(nil),      // 4: edgereel.v1.RealityCheck
-	(*PlayerLimit)(nil),       // 5: edgereel.v1.PlayerLimit
-	(*Session)(nil),           // 6: edgereel.v1.Session
-	(*GameRules)(nil),         // 7: edgereel.v1.GameRules
-	(*PresentationRules)(nil), // 8: edgereel.v1.PresentationRules
-	(*Round)(nil),             // 9: edgereel.v1.Round
-	(*FreeRounds)(nil),        // 10: edgereel.v1.FreeRounds
-	(*Jackpot)(nil),           // 11: edgereel.v1.Jackpot
-	(*JackpotPrize)(nil),      // 12: edgereel.v1.JackpotPrize
+	(*BlockTerm)(nil),         // 2: edgereel.v1.BlockTerm
+	(*Position)(nil),          // 3: edgereel.v1.Position
+	(*Wallet)(nil),            // 4: edgereel.v1.Wallet
+	(*RealityCheck)(nil),      // 5: edgereel.v1.RealityCheck
+	(*PlayerLimit)(nil),       // 6: edgereel.v1.PlayerLimit
+	(*Session)(nil),           // 7: edgereel.v1.Session
+	(*GameRules)(nil),         // 8: edgereel.v1.GameRules
+	(*PresentationRules)(nil), // 9: edgereel.v1.PresentationRules
+	(*Round)(nil),             // 10: edgereel.v1.Round
+	(*FreeRounds)(nil),        // 11: edgereel.v1.FreeRounds
+	(*Jackpot)(nil),           // 12: edgereel.v1.Jackpot
+	(*JackpotPrize)(nil),      // 13: edgereel.v1.JackpotPrize
 }
 var file_edgereel_v1_common_proto_depIdxs = []int32{
 	0,  // 0: edgereel.v1.ErrorDetail.effect:type_name -> edgereel.v1.Effect
-	6,  // 1: edgereel.v1.Wallet.sessions:type_name -> edgereel.v1.Session
-	10, // 2: edgereel.v1.Wallet.free_rounds:type_name -> edgereel.v1.FreeRounds
-	4,  // 3: edgereel.v1.Wallet.reality_check:type_name -> edgereel.v1.RealityCheck
-	5,  // 4: edgereel.v1.Wallet.limits:type_name -> edgereel.v1.PlayerLimit
-	9,  // 5: edgereel.v1.Session.open_round:type_name -> edgereel.v1.Round
-	7,  // 6: edgereel.v1.Session.rules:type_name -> edgereel.v1.GameRules
-	8,  // 7: edgereel.v1.GameRules.presentation:type_name -> edgereel.v1.PresentationRules
-	11, // 8: edgereel.v1.GameRules.jackpot:type_name -> edgereel.v1.Jackpot
-	12, // 9: edgereel.v1.Round.jackpot:type_name -> edgereel.v1.JackpotPrize
-	10, // [10:10] is the sub-list for method output_type
-	10, // [10:10] is the sub-list for method input_type
-	10, // [10:10] is the sub-list for extension type_name
-	10, // [10:10] is the sub-list for extension extendee
-	0,  // [0:10] is the sub-list for field type_name
+	2,  // 1: edgereel.v1.ErrorDetail.block:type_name -> edgereel.v1.BlockTerm
+	7,  // 2: edgereel.v1.Wallet.sessions:type_name -> edgereel.v1.Session
+	11, // 3: edgereel.v1.Wallet.free_rounds:type_name -> edgereel.v1.FreeRounds
+	5,  // 4: edgereel.v1.Wallet.reality_check:type_name -> edgereel.v1.RealityCheck
+	6,  // 5: edgereel.v1.Wallet.limits:type_name -> edgereel.v1.PlayerLimit
+	11, // 6: edgereel.v1.Wallet.ended_free_rounds:type_name -> edgereel.v1.FreeRounds
+	10, // 7: edgereel.v1.Session.open_round:type_name -> edgereel.v1.Round
+	8,  // 8: edgereel.v1.Session.rules:type_name -> edgereel.v1.GameRules
+	9,  // 9: edgereel.v1.GameRules.presentation:type_name -> edgereel.v1.PresentationRules
+	12, // 10: edgereel.v1.GameRules.jackpot:type_name -> edgereel.v1.Jackpot
+	13, // 11: edgereel.v1.Round.jackpot:type_name -> edgereel.v1.JackpotPrize
+	12, // [12:12] is the sub-list for method output_type
+	12, // [12:12] is the sub-list for method input_type
+	12, // [12:12] is the sub-list for extension type_name
+	12, // [12:12] is the sub-list for extension extendee
+	0,  // [0:12] is the sub-list for field type_name
 }
 
 func init() { file_edgereel_v1_common_proto_init() }
@@ -1398,7 +1480,7 @@ func file_edgereel_v1_common_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edgereel_v1_common_proto_rawDesc), len(file_edgereel_v1_common_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   10,
+			NumMessages:   11,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

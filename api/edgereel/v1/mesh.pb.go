@@ -3137,7 +3137,8 @@ type ReadDirectoryResponse struct {
 	Wallets []string               `protobuf:"bytes,1,rep,name=wallets,proto3" json:"wallets,omitempty"`
 	Blocked bool                   `protobuf:"varint,2,opt,name=blocked,proto3" json:"blocked,omitempty"`
 	// The wallet of each lookup digest, or "" if it has none.
-	ByLookup      []string `protobuf:"bytes,5,rep,name=by_lookup,json=byLookup,proto3" json:"by_lookup,omitempty"`
+	ByLookup      []string   `protobuf:"bytes,5,rep,name=by_lookup,json=byLookup,proto3" json:"by_lookup,omitempty"`
+	Block         *BlockTerm `protobuf:"bytes,6,opt,name=block,proto3" json:"block,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3189,6 +3190,13 @@ func (x *ReadDirectoryResponse) GetBlocked() bool {
 func (x *ReadDirectoryResponse) GetByLookup() []string {
 	if x != nil {
 		return x.ByLookup
+	}
+	return nil
+}
+
+func (x *ReadDirectoryResponse) GetBlock() *BlockTerm {
+	if x != nil {
+		return x.Block
 	}
 	return nil
 }
@@ -4107,11 +4115,12 @@ const file_edgereel_v1_mesh_proto_rawDesc = "" +
 	"\bposition\x18\x02 \x01(\v2\x15.edgereel.v1.PositionR\bposition\"H\n" +
 	"\x14ReadDirectoryRequest\x12\x18\n" +
 	"\alookups\x18\x01 \x03(\fR\alookups\x12\x16\n" +
-	"\x06person\x18\x02 \x01(\fR\x06person\"h\n" +
+	"\x06person\x18\x02 \x01(\fR\x06person\"\x96\x01\n" +
 	"\x15ReadDirectoryResponse\x12\x18\n" +
 	"\awallets\x18\x01 \x03(\tR\awallets\x12\x18\n" +
 	"\ablocked\x18\x02 \x01(\bR\ablocked\x12\x1b\n" +
-	"\tby_lookup\x18\x05 \x03(\tR\bbyLookup\"H\n" +
+	"\tby_lookup\x18\x05 \x03(\tR\bbyLookup\x12,\n" +
+	"\x05block\x18\x06 \x01(\v2\x16.edgereel.v1.BlockTermR\x05block\"H\n" +
 	"\x12LinkWalletsRequest\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x1a\n" +
 	"\bsiblings\x18\x02 \x03(\tR\bsiblings\"\x15\n" +
@@ -4224,7 +4233,8 @@ var file_edgereel_v1_mesh_proto_goTypes = []any{
 	(*PlayerBlock)(nil),             // 61: edgereel.v1.PlayerBlock
 	(*ErrorDetail)(nil),             // 62: edgereel.v1.ErrorDetail
 	(*ShardRelease)(nil),            // 63: edgereel.v1.ShardRelease
-	(*ErasePlayerRequest)(nil),      // 64: edgereel.v1.ErasePlayerRequest
+	(*BlockTerm)(nil),               // 64: edgereel.v1.BlockTerm
+	(*ErasePlayerRequest)(nil),      // 65: edgereel.v1.ErasePlayerRequest
 }
 var file_edgereel_v1_mesh_proto_depIdxs = []int32{
 	19, // 0: edgereel.v1.Forwarded.principal:type_name -> edgereel.v1.Principal
@@ -4255,14 +4265,15 @@ var file_edgereel_v1_mesh_proto_depIdxs = []int32{
 	38, // 25: edgereel.v1.ShardTallies.buckets:type_name -> edgereel.v1.BucketTally
 	38, // 26: edgereel.v1.ShardTallies.begun:type_name -> edgereel.v1.BucketTally
 	60, // 27: edgereel.v1.SyncOperatorResponse.position:type_name -> edgereel.v1.Position
-	64, // 28: edgereel.v1.CloseWalletRequest.erasure:type_name -> edgereel.v1.ErasePlayerRequest
-	64, // 29: edgereel.v1.EraseReasonsRequest.erasure:type_name -> edgereel.v1.ErasePlayerRequest
-	9,  // 30: edgereel.v1.FindPlayersResponse.ResultsEntry.value:type_name -> edgereel.v1.FindPlayerResponse
-	31, // [31:31] is the sub-list for method output_type
-	31, // [31:31] is the sub-list for method input_type
-	31, // [31:31] is the sub-list for extension type_name
-	31, // [31:31] is the sub-list for extension extendee
-	0,  // [0:31] is the sub-list for field type_name
+	64, // 28: edgereel.v1.ReadDirectoryResponse.block:type_name -> edgereel.v1.BlockTerm
+	65, // 29: edgereel.v1.CloseWalletRequest.erasure:type_name -> edgereel.v1.ErasePlayerRequest
+	65, // 30: edgereel.v1.EraseReasonsRequest.erasure:type_name -> edgereel.v1.ErasePlayerRequest
+	9,  // 31: edgereel.v1.FindPlayersResponse.ResultsEntry.value:type_name -> edgereel.v1.FindPlayerResponse
+	32, // [32:32] is the sub-list for method output_type
+	32, // [32:32] is the sub-list for method input_type
+	32, // [32:32] is the sub-list for extension type_name
+	32, // [32:32] is the sub-list for extension extendee
+	0,  // [0:32] is the sub-list for field type_name
 }
 
 func init() { file_edgereel_v1_mesh_proto_init() }

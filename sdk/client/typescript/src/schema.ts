@@ -141,6 +141,7 @@ export interface Wallet {
   readonly carryFraction: bigint;
   readonly seamless: boolean;
   readonly reservedMinor: bigint;
+  readonly endedFreeRounds?: FreeRounds[];
 }
 
 export interface Position {
@@ -445,6 +446,11 @@ export interface GetLinkedRoundResponse {
   readonly firstSeq: bigint;
 }
 
+export interface BlockTerm {
+  readonly selfExclusion: boolean;
+  readonly untilMs: bigint;
+}
+
 export interface ErrorDetail {
   readonly effect: number;
   readonly code: string;
@@ -453,6 +459,7 @@ export interface ErrorDetail {
   readonly limit: string;
   readonly resumeAtMs: bigint;
   readonly nodes: string[];
+  readonly block?: BlockTerm;
 }
 
 export interface ForwardedError {
@@ -627,6 +634,7 @@ export const fields: Record<string, Record<string, string>> = {
     carryFraction: "bigint",
     seamless: "boolean",
     reservedMinor: "bigint",
+    endedFreeRounds: "FreeRounds[]",
   },
   Position: {
     shard: "number",
@@ -892,6 +900,10 @@ export const fields: Record<string, Record<string, string>> = {
     shard: "number",
     firstSeq: "bigint",
   },
+  BlockTerm: {
+    selfExclusion: "boolean",
+    untilMs: "bigint",
+  },
   ErrorDetail: {
     effect: "number",
     code: "string",
@@ -900,6 +912,7 @@ export const fields: Record<string, Record<string, string>> = {
     limit: "string",
     resumeAtMs: "bigint",
     nodes: "string[]",
+    block: "BlockTerm?",
   },
   ForwardedError: {
     status: "string",
