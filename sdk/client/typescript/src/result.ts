@@ -19,6 +19,11 @@ interface Reason {
   readonly limit?: string;
   /** When a limit or block ends, in milliseconds since 1970. It is absent if waiting does not help. */
   readonly resumeAtMS?: number;
+  /**
+   * With "player_blocked" and "token_revoked", the block that keeps the player from playing. `untilMS` is the end of
+   * its term, or 0 if there is none. A self-exclusion lasts beyond its term until the casino lifts it.
+   */
+  readonly block?: { readonly selfExclusion: boolean; readonly untilMS: number };
   /** The nodes that hold the wallet, if the node that responded is cut off from their area. */
   readonly nodes?: readonly string[];
 }

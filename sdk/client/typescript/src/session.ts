@@ -15,11 +15,13 @@ import {
   finalCodes,
   type GameRules,
   type PlayerLimit,
+  type PlayerRound,
   type PlayResponse,
   type Round,
   type Session as State,
 } from "./schema.js";
 import { commitmentOf, randomHex } from "./seed.js";
+import { within } from "./time.js";
 import type { Procedure, RequestOf, ResponseOf } from "./wire.js";
 
 export type Ask = <P extends Procedure>(
@@ -60,6 +62,8 @@ const endedCodes = ["session_expired", "unknown_session"];
 const staleCodes = [...endedCodes, "key_reused"];
 /** How many step numbers one click may try. */
 const clickAttempts = 3;
+/** The longest time by which a look at the past may delay the game. */
+const recallLimitMS = 3000;
 
 /**
  * A player's session in one game. It numbers the steps, and opens a new session with new seeds if the current
@@ -68,10 +72,10 @@ const clickAttempts = 3;
 export class Session {
   /** The seeds that were revealed so far, the oldest first. */
   readonly reveals: Reveal[] = [];
-  readonly realityCheck = new RealityCheck(() => Number(this.rules?.realityCheckIntervalMs ?? 0n));
+  readonly realityCheck: RealityCheck;
+  readonly wallet: string;
 
   readonly #ask: Ask;
-  readonly #wallet: string;
   readonly #game: string;
   /** For each client seed, the server's commitment that was received before the seed was generated. */
   readonly #shown = new Map<string, string>();
@@ -82,6 +86,7 @@ export class Session {
   #pending: Pending | undefined;
   #busy = false;
   #last: PlayResponse | undefined;
+  #recentRounds: PlayerRound[] | undefined = [];
   #rules: GameRules | undefined;
   #limits: PlayerLimit[] = [];
   #freeRounds: FreeRounds[] = [];
@@ -91,8 +96,9 @@ export class Session {
 
   constructor(ask: Ask, wallet: string, game: string) {
     this.#ask = ask;
-    this.#wallet = wallet;
+    this.wallet = wallet;
     this.#game = game;
+    this.realityCheck = new RealityCheck(() => Number(this.rules?.realityCheckIntervalMs ?? 0n), wallet);
   }
 
   /** The session's id in the cluster, which also identifies it in `reveals`. */
@@ -113,6 +119,11 @@ export class Session {
     return this.#last;
   }
 
+  /** The game's latest rounds from any device, newest first, as `recall` found them. It is undefined if that failed. */
+  get recentRounds(): readonly PlayerRound[] | undefined {
+    return this.#recentRounds;
+  }
+
   /** The bet levels, modes, minimum spin time and presentation rules. */
   get rules(): GameRules | undefined {
     return this.#rules;
@@ -128,7 +139,7 @@ export class Session {
     return this.#freeRounds.filter(({ games, roundsLeft }) => roundsLeft > 0 && games.includes(this.#game));
   }
 
-  /** Returns a grant, even one that has just ended, unless this client may have missed some of its wins. */
+  /** Returns a grant, even one that has recently ended, with its total. */
   grant(id: string): FreeRounds | undefined {
     return this.#freeRounds.find(({ grantId }) => grantId === id);
   }
@@ -162,7 +173,7 @@ export class Session {
       for (let attempt = 1; ; attempt++) {
         const failed = (await this.#prepare(options)) ?? this.#notOffered(bet);
         if (failed) return failed;
-        const step = { ...fields, wallet: this.#wallet, session: this.#state?.session, step: this.#state?.nextStep };
+        const step = { ...fields, wallet: this.wallet, session: this.#state?.session, step: this.#state?.nextStep };
         // Only a retry repeats the request id.
         this.#pending = { step: { ...step, requestId: randomHex() }, unsure: false };
         const played = await this.#decide(this.#pending, options);
@@ -207,8 +218,35 @@ export class Session {
     step: bigint,
     { session = this.id, ...options }: Options & { session?: string | undefined } = {},
   ): Promise<Applied<PlayResponse> | NotApplied> {
-    const read = await this.#ask("LookUpStep", { wallet: this.#wallet, session, step }, options);
+    const read = await this.#ask("LookUpStep", { wallet: this.wallet, session, step }, options);
     return read.effect === "applied" ? read : asNotApplied(read);
+  }
+
+  /** Reads `recentRounds`, from which `Controls` takes the player's last stake. `launch` calls it. */
+  async recall({ signal }: Options = {}): Promise<void> {
+    const request = { wallet: this.wallet, game: this.#game };
+    const read = await within(recallLimitMS, [signal], (soon) =>
+      this.#ask("ListPlayerRounds", request, { signal: soon }),
+    );
+    this.#recentRounds = read.effect === "applied" ? read.value.rounds : undefined;
+  }
+
+  /** Call it after `recall`. It returns the step that ended the latest round, if there is one and it can be read soon. */
+  async lastResult(): Promise<PlayResponse | undefined> {
+    const [round] = this.#recentRounds ?? [];
+    if (this.openRound) return undefined;
+    const session = round?.session || this.id;
+    // Where a closed session ended is not known, so its round is read from the start.
+    let step = session === this.id ? (this.#state?.nextStep ?? 1n) - 1n : 0n;
+    if (round?.firstStep && round.firstStep > step) step = round.firstStep;
+    return within(recallLimitMS, [], async (soon) => {
+      for (; step; step++) {
+        const read = await this.lookUp(step, { session, signal: soon });
+        if (read.effect !== "applied" || (round && read.value.round !== round.round)) break;
+        if (!read.value.roundOpen) return read.value;
+      }
+      return undefined;
+    });
   }
 
   /** A round that waits for a jackpot has no result to show and takes no step. Looking it up waits for the decision. */
@@ -291,9 +329,10 @@ export class Session {
   }
 
   async #findOrOpen(options: Options): Promise<Result<State>> {
-    const read = await this.#ask("GetWallet", { wallet: this.#wallet, commitNext: true }, options);
+    const read = await this.#ask("GetWallet", { wallet: this.wallet, commitNext: true }, options);
     if (read.effect !== "applied") return read;
-    const { sessions, nextCommitment: commitment, limits, freeRounds, realityCheck } = read.value.wallet;
+    const { sessions, nextCommitment: commitment, limits, realityCheck, endedFreeRounds = [] } = read.value.wallet;
+    const freeRounds = [...read.value.wallet.freeRounds, ...endedFreeRounds];
     this.#limits = limits;
     this.realityCheck.update(realityCheck);
     const open = sessions.find((session) => session.game === this.#game);
@@ -303,7 +342,7 @@ export class Session {
     if (open) return applied(open);
     const clientSeed = randomHex();
     this.#shown.set(clientSeed, commitment);
-    const request = { wallet: this.#wallet, game: this.#game, key: randomHex(), clientSeed, commitment };
+    const request = { wallet: this.wallet, game: this.#game, key: randomHex(), clientSeed, commitment };
     const opened = await this.#ask("OpenSession", request, options);
     if (opened.effect !== "applied") return opened;
     this.realityCheck.update(opened.value.realityCheck);
@@ -383,7 +422,7 @@ export class Session {
   async #end(options: Options): Promise<Result<void>> {
     if (!this.#state) return applied(undefined);
     const { session, clientSeed, commitment } = this.#state;
-    const closed = await this.#ask("CloseSession", { wallet: this.#wallet, session }, options);
+    const closed = await this.#ask("CloseSession", { wallet: this.wallet, session }, options);
     if (closed.effect === "applied") {
       const { seed } = closed.value;
       const matches = (await commitmentOf(seed)) === commitment;

@@ -104,7 +104,7 @@ function failure(json: unknown): Failure {
 }
 
 function failureOf({ message, detail }: { message: string; detail: ErrorDetail }): Failure {
-  const { effect, code, hint, retryAfterMs, limit, resumeAtMs, nodes } = detail;
+  const { effect, code, hint, retryAfterMs, limit, resumeAtMs, nodes, block } = detail;
   return {
     effect: effect === 1 ? "not_applied" : effect === 2 ? "not_applied_retryable" : "unknown",
     code,
@@ -112,6 +112,7 @@ function failureOf({ message, detail }: { message: string; detail: ErrorDetail }
     hint,
     retryAfterMS: Number(retryAfterMs),
     ...(limit && { limit }),
+    ...(block && { block: { selfExclusion: block.selfExclusion, untilMS: Number(block.untilMs) } }),
     ...(nodes[0] && { nodes }),
     ...(resumeAtMs > 0n && { resumeAtMS: Number(resumeAtMs) }),
   };

@@ -8,6 +8,7 @@ const game = {
   modes: [
     { name: "buy", costX100: 7500 },
     { name: "base", costX100: 100 },
+    { name: "ante", costX100: 150 },
   ],
   actions: [
     { id: 1, choices: 0 },
@@ -15,10 +16,10 @@ const game = {
   ],
 };
 
-function sit(openRound) {
+function sit(openRound, more = {}, options = {}) {
   const rules = { modes: ["base", "buy"], betLevelsMinor: [10n, 100n], defaultBetMinor: 100n };
-  const session = { rules, freeRounds: [], realityCheck: {}, openRound };
-  return { session, controls: new Controls({ game, session }) };
+  const session = { rules, freeRounds: [], recentRounds: [], realityCheck: {}, openRound, ...more };
+  return { session, controls: new Controls({ game, session }, options) };
 }
 
 /** Runs Autoplay to its end, and returns the cost of each step. */
@@ -46,6 +47,58 @@ test("only a confirmation of the current price buys a round", async () => {
   assert.equal(await controls.buy("buy", () => !controls.select({ stakeMinor: 100n })), undefined);
   session.rules.modes = ["buy"];
   assert.equal(controls.spin(), undefined);
+});
+
+test("a page starts at the last paid stake, and at the default only for a new player", () => {
+  const [paid, free] = [
+    (stakeMinor) => ({ round: "w-1", stakeMinor }),
+    (stakeMinor) => ({ round: "w-2", stakeMinor, grantId: "g" }),
+  ];
+  for (const [recentRounds, want] of [
+    [[], 100n],
+    [undefined, 10n],
+    [[paid(10n)], 10n],
+    [[paid(50n)], 10n],
+    [[paid(100n)], 100n],
+    [[free(500n)], 10n],
+    [[free(500n), paid(10n)], 10n],
+    [[free(5n), paid(100n)], 10n],
+  ])
+    assert.equal(sit(undefined, { recentRounds }).controls.spin().stakeMinor, want);
+});
+
+test("the stake follows the rules and cheaper rounds down, but never up", () => {
+  const { session, controls } = sit();
+  const stakeAt = (...betLevelsMinor) => {
+    Object.assign(session.rules, { betLevelsMinor });
+    return controls.spin().stakeMinor;
+  };
+  assert.deepEqual([stakeAt(10n, 50n), stakeAt(10n, 50n, 100n), stakeAt(200n)], [50n, 50n, 50n]);
+  assert.deepEqual(controls.stakes, [50n, 200n]);
+  controls.select({ stakeMinor: 200n });
+  session.last = { round: "w-1", freeRound: { grantId: "g", stakeMinor: 50n } };
+  assert.equal(stakeAt(10n, 50n, 200n), 50n);
+  controls.select({ stakeMinor: 200n });
+  assert.equal(stakeAt(10n, 50n, 200n), 200n);
+});
+
+test("an ante stays on only in a page that offers antes, and while the rules allow it", () => {
+  const names = (list) => String(list.map(({ name, mode }) => name ?? mode));
+  for (const [antes, modes, purchases, spun] of [
+    [false, "base", "ante,buy", "base"],
+    [true, "base,ante", "buy", "ante"],
+  ]) {
+    const { session, controls } = sit(undefined, {}, { antes });
+    session.rules.modes.push("ante");
+    controls.select({ mode: "ante" });
+    assert.deepEqual(
+      [names(controls.modes), names(controls.purchases), controls.spin().mode],
+      [modes, purchases, spun],
+    );
+    for (session.rules.modes of [["base"], ["base", "ante"]]) assert.equal(controls.spin().mode, "base");
+    session.rules.modes = ["ante"];
+    assert.deepEqual([controls.spin(), names(controls.purchases)], [undefined, "ante"]);
+  }
 });
 
 test("Autoplay keeps to its count and its loss limit", async () => {

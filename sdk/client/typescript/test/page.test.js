@@ -39,7 +39,7 @@ test("no error code shows a node's message, and an unknown outcome never says th
   }
   assert.deepEqual(
     Object.keys(english)
-      .slice(6)
+      .slice(8)
       .filter((code) => !codes.includes(code)),
     ["commitment_broken", "no_answer", "no_launch", "other_currency", "step_pending"],
   );
@@ -49,6 +49,16 @@ test("sentences can be translated, and say when a limit ends", () => {
   const failure = { effect: "not_applied", code: "time_limit", resumeAtMS: new Date(2030, 0, 2, 3, 4, 5).getTime() };
   const sentences = { time_limit: "Zeit um.", resume: "Weiter am {time}." };
   assert.equal(explain(failure, { language: "de", sentences }), "Zeit um. Weiter am 02.01.2030, 03:05.");
+});
+
+test("a block is explained even if the last bet's outcome is unknown", () => {
+  const [untilMS, revoked] = [new Date(2030, 0, 2, 3, 4).getTime(), { code: "token_revoked", refused: true }];
+  for (const effect of ["not_applied", "unknown"]) {
+    const text = (selfExclusion) =>
+      explain({ ...revoked, effect, block: { selfExclusion, untilMS } }, { language: "de" });
+    assert.match(text(true), /^You have excluded yourself until 02.01.2030, 03:04\./);
+    assert.match(text(false), /^Your account is blocked.* again on 02.01.2030, 03:04\.$/);
+  }
 });
 
 test("a grant that can no longer be played does not hold up other rounds", () => {
@@ -127,7 +137,7 @@ test("a launch retries with one key, and renews its token until the launch ends"
   assert.equal(sent[0].body, sent[1].body);
   assert.deepEqual(
     sent.map(({ call }) => call).filter((call) => !call.startsWith("GetWallet")),
-    ["Redeem c", "Redeem c", "ListGames t0", "Renew t0", "Renew t10", "ListGames t20"],
+    ["Redeem c", "Redeem c", "ListGames t0", "ListPlayerRounds t0", "Renew t0", "Renew t10", "ListGames t20"],
   );
 });
 

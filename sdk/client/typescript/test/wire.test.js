@@ -39,9 +39,9 @@ test("an effect of a newer node is unknown", async () => {
 });
 
 for (const [directory, limitKB] of [
-  ["dist", 15.5],
+  ["dist", 16.5],
   ["dist/page", 7],
-  ["dist/game", 5],
+  ["dist/game", 6],
 ]) {
   test(`the modules in ${directory} take at most ${limitKB} KB, each gzipped as it is`, (t) => {
     const dist = new URL(`../${directory}/`, import.meta.url);

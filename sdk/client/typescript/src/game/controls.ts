@@ -2,6 +2,10 @@ import { type Amount, fractionsOf } from "../page/amount.js";
 import { actionsOf, costOf, exactCostOf, freeBet, modesAt, stakesOf } from "../page/bets.js";
 import type { Game, Mode, PlayResponse } from "../schema.js";
 import type { Bet, Session } from "../session.js";
+import { Selection } from "./selection.js";
+
+/** A mode that costs more than the stake, but at most this much, is an ante. A dearer one is a feature buy. */
+const mostAnteX100 = 300;
 
 export interface Wager {
   readonly mode: string;
@@ -32,8 +36,8 @@ interface Autoplay {
 }
 
 /**
- * Decides what each button of a game bets. Spin and Autoplay never cost more than the stake: a dearer mode cannot be
- * selected, only bought for one round.
+ * Decides what each button of a game bets. The stake never rises by itself. Spin and Autoplay cost at most the stake,
+ * unless the page offers antes: any other dearer mode cannot be selected, only bought for one round.
  */
 export class Controls {
   /** While this is true, Spin plays paid rounds and the player keeps their free rounds. */
@@ -43,38 +47,41 @@ export class Controls {
 
   readonly #game: Game;
   readonly #session: Session;
-  #selected: Wager;
+  readonly #selection: Selection;
+  readonly #antes: boolean;
   #autoplay: Autoplay | undefined;
 
-  constructor({ game, session }: { game: Game; session: Session }) {
+  /** With `antes`, they are `modes` instead of `purchases`. The page must then show what Spin costs. */
+  constructor({ game, session }: { game: Game; session: Session }, { antes = false } = {}) {
     this.#game = game;
     this.#session = session;
-    // After a reload, one tap too many at the end of a bonus must not play a higher stake.
-    const resumed = session.openRound?.grantId ? undefined : session.openRound;
-    this.#selected = { mode: "", stakeMinor: resumed?.stakeMinor ?? stakesOf(game, session.rules).defaultMinor };
+    this.#selection = new Selection(game, session);
+    this.#antes = antes;
   }
 
-  /** The stakes to offer, in ascending order. */
+  /** The stakes to offer, in ascending order. The selected one stays listed if the rules allow only higher ones. */
   get stakes(): bigint[] {
-    return stakesOf(this.#game, this.#session.rules).levelsMinor;
+    const levels = this.#levels;
+    return levels[0] && this.#stakeMinor < levels[0] ? [this.#stakeMinor, ...levels] : levels;
   }
 
   /** The modes that can be selected. Most games have one. */
   get modes(): Mode[] {
-    return this.#allowed.filter(({ costX100 }) => costX100 <= 100);
+    return this.#allowed.filter(({ costX100 }) => costX100 <= this.#mostSpinX100);
   }
 
   /** What the player can buy now. */
   get purchases(): Purchase[] {
     const stakeMinor = this.#stakeMinor;
     return this.#allowed
-      .filter(({ costX100 }) => costX100 > 100 && !this.fixed)
+      .filter(({ costX100 }) => costX100 > this.#mostSpinX100 && !this.fixed)
       .map(({ name: mode }) => ({ mode, stakeMinor, price: exactCostOf(this.#game, { mode, stakeMinor }) }));
   }
 
   /** The stake and mode to display. The mode is "" if Spin can start no round. */
   get wager(): Wager {
-    return this.#session.openRound ?? this.#nextWager;
+    const next = this.#nextWager; // the selection must see an open round too
+    return this.#session.openRound ?? next;
   }
 
   /** Whether an open round, free rounds or Autoplay determine the stake. */
@@ -82,8 +89,8 @@ export class Controls {
     return Boolean(this.#session.openRound || this.wager.grantId || this.#autoplay);
   }
 
-  select({ mode = this.#selected.mode, stakeMinor = this.#selected.stakeMinor }: Partial<Wager>): void {
-    this.#selected = { mode, stakeMinor };
+  select(change: Partial<Wager>): void {
+    this.#selection.select(change);
   }
 
   /** Returns the bet of the Spin button, or undefined if the player has to choose or no round can start. */
@@ -160,25 +167,32 @@ export class Controls {
     if (roundsLeft <= 0) return "rounds";
     const next = this.#nextWager;
     const same = next.mode === wager.mode && next.stakeMinor === wager.stakeMinor && next.grantId === wager.grantId;
-    if (!same || !next.mode) return "bet_changed";
+    if (!same || !next.mode || !(next.grantId || this.#levels.includes(next.stakeMinor))) return "bet_changed";
     if (realityCheck.due) return "reality_check";
     return (next.grantId ? 0n : costOf(this.#game, next)) > lossLeftMinor ? "loss_limit" : undefined;
   }
 
-  /** If the rules no longer allow the selected stake, the lowest one replaces it. */
   get #stakeMinor(): bigint {
-    const [{ stakes }, { stakeMinor }] = [this, this.#selected];
-    return stakes.includes(stakeMinor) ? stakeMinor : (stakes[0] ?? stakeMinor);
+    return this.#selection.current.stakeMinor;
+  }
+
+  get #levels(): bigint[] {
+    return stakesOf(this.#game, this.#session.rules).levelsMinor;
+  }
+
+  /** An ante that could not be switched off remains a purchase. */
+  get #mostSpinX100(): number {
+    return this.#antes && this.#allowed.some(({ costX100 }) => costX100 <= 100) ? mostAnteX100 : 100;
   }
 
   get #allowed(): Mode[] {
-    const modes = this.stakes.length > 0 ? modesAt(this.#game, this.#session.rules, this.#stakeMinor) : [];
+    const modes = this.#levels.length > 0 ? modesAt(this.#game, this.#session.rules, this.#stakeMinor) : [];
     return modes.sort((a, b) => a.costX100 - b.costX100);
   }
 
   get #nextWager(): Wager {
     const { modes } = this;
-    const mode = modes.find(({ name }) => name === this.#selected.mode) ?? modes[0];
+    const mode = modes.find(({ name }) => name === this.#selection.current.mode) ?? modes[0];
     const free = this.freeRoundsPostponed ? undefined : freeBet(this.#game, this.#session);
     return free ?? { mode: mode?.name ?? "", stakeMinor: this.#stakeMinor };
   }

@@ -51,6 +51,7 @@ export class Lobby {
 
   /** Reports that the player can play. */
   ready(): void {
+    this.#balanceMinor = undefined; // a lobby may have ignored a balance that came first
     if (this.#origin) addEventListener("message", this.#receive); // document.open removes listeners
     this.#post({ type: "edgereel.ready", game: this.#launch.game?.id ?? "", demo: Boolean(this.#launch.demo) });
   }

@@ -94,6 +94,7 @@ async function start(
   const game = games.value.find(({ id }) => id === granted.game);
   if (!game) return refusal("unknown_game", `${granted.game} is not listed`, "Check the operator's catalogue.");
   const { language, lobbyUrl: lobbyURL, demo } = granted;
+  await sat.value.recall(options);
   let { moduleDigest, revision } = granted;
   return applied({
     player,

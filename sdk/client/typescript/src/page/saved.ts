@@ -1,6 +1,7 @@
 // Keeps a launch across reloads, in two places. A third-party frame may be denied sessionStorage, and shares it
 // with the tab's other games. The history entry belongs to one frame, but is lost if the lobby recreates the frame.
 
+import { ifAllowed } from "../memory.js";
 import { randomHex } from "../seed.js";
 
 export interface Saved {
@@ -34,13 +35,4 @@ export function save(saved: Saved): void {
     const url = codeOf(location) === saved.code ? location.pathname + location.search : undefined;
     history.replaceState({ ...history.state, [name]: saved }, "", url);
   });
-}
-
-/** Returns undefined if the browser denies access, or if there is no browser. */
-function ifAllowed<T>(access: () => T): T | undefined {
-  try {
-    return access();
-  } catch {
-    return undefined;
-  }
 }

@@ -2,7 +2,7 @@ import type { Failure } from "../result.js";
 import { localesOf } from "./money.js";
 import { needsRelaunch } from "./play.js";
 
-/** What players read, by error code. The first six entries are general. */
+/** What players read, by error code. The first eight entries are general. */
 export const english = {
   ended: "Your session has ended. Any unfinished round is saved. Open the game again from the lobby.",
   ended_unknown:
@@ -11,6 +11,8 @@ export const english = {
   unavailable: "The game is not available right now. You were not charged. Please try again.",
   resume: "You can play again on {time}.",
   cost: "This round costs {cost}, and you have {balance}.",
+  excluded: "You have excluded yourself permanently.",
+  excluded_until: "You have excluded yourself until {time}. Your casino can then lift the exclusion.",
 
   action_not_allowed: "That choice is no longer available. The game now shows your current round.",
   bad_stake: "This bet is not available right now. You were not charged.",
@@ -34,7 +36,7 @@ export const english = {
   not_offered: "This game or bet is not offered by your casino.",
   other_currency: "You have a loss limit in another currency. To play, set one for this currency at your casino.",
   other_game_active: "You can play only one game at a time. Close the other game and wait. You were not charged.",
-  player_blocked: "Your account cannot play at the moment. Please contact support.",
+  player_blocked: "Your account is blocked. For details, contact support.",
   round_frozen: "This round is on hold. Your stake and wins are saved. Please contact support.",
   round_open: "Finish your current round first.",
   stake_limit: "This stake is not allowed. Please choose another one.",
@@ -50,7 +52,7 @@ export const english = {
 /** Newer sentences are optional, so that an existing translation still compiles. */
 export type Sentences = Omit<
   typeof english,
-  "cluster_replaced" | "token_revoked" | `${"other" | "casino" | "jackpot"}_${string}`
+  "cluster_replaced" | "token_revoked" | `excluded${string}` | `${"other" | "casino" | "jackpot"}_${string}`
 > &
   Partial<typeof english>;
 
@@ -66,21 +68,26 @@ export interface ExplainOptions {
 /** Describes a failure to a player. It never includes the node's message, which is written for developers. */
 export function explain(failure: Failure, { language, sentences, amounts }: ExplainOptions = {}): string {
   const text = { ...english, ...sentences };
-  const { code, resumeAtMS } = failure;
+  const { block } = failure;
+  const { code, resumeAtMS } = block ? { code: "player_blocked", resumeAtMS: block.untilMS } : failure;
+  const withTime = (sentence: string, timeMS: number) => {
+    const minute = new Date(Math.ceil(timeMS / 60_000) * 60_000);
+    return sentence.replace(
+      "{time}",
+      minute.toLocaleString(localesOf(language), { dateStyle: "medium", timeStyle: "short" }),
+    );
+  };
+  if (block?.selfExclusion) return block.untilMS ? withTime(text.excluded_until, block.untilMS) : text.excluded;
   if (code === "cluster_replaced") return text.cluster_replaced; // it promises nothing about the last round
   if (code === "jackpot_pending") return text.jackpot_pending;
   // The sentences for error codes say that no money has moved, which is not known here.
-  if (failure.effect === "unknown") return needsRelaunch(failure) ? text.ended_unknown : text.unknown;
+  if (failure.effect === "unknown" && !block) return needsRelaunch(failure) ? text.ended_unknown : text.unknown;
   if (code === "loss_limit" && failure.limit === "other_currency") return text.other_currency;
   const general = needsRelaunch(failure) ? text.ended : text.unavailable;
   const parts = [Object.hasOwn(text, code) ? text[code as keyof Sentences] : general];
   if (code === "insufficient_funds" && amounts) {
     parts.push(text.cost.replace("{cost}", () => amounts.cost).replace("{balance}", () => amounts.balance));
   }
-  if (resumeAtMS) {
-    const minute = new Date(Math.ceil(resumeAtMS / 60_000) * 60_000);
-    const time = minute.toLocaleString(localesOf(language), { dateStyle: "medium", timeStyle: "short" });
-    parts.push(text.resume.replace("{time}", time));
-  }
+  if (resumeAtMS) parts.push(withTime(text.resume, resumeAtMS));
   return parts.join(" ");
 }

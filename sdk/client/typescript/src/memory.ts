@@ -1,0 +1,25 @@
+// Keeps small values across reloads, in two places. localStorage outlasts the tab, but a third-party frame may be
+// denied it. The history entry belongs to one frame, and is lost with a new launch.
+
+/** Returns the copies of a value that still exist. The device's comes first, because it is never the older one. */
+export function copiesOf<T>(key: string): Partial<T>[] {
+  const name = `edgereel.${key}`;
+  const stored = globalThis.document && ifAllowed(() => JSON.parse(localStorage.getItem(name) ?? ""));
+  return [stored, ifAllowed(() => history.state[name])].filter(Boolean);
+}
+
+export function remember<T>(key: string, value: T): void {
+  const name = `edgereel.${key}`;
+  if (!globalThis.document) return; // the players of one Node.js process would share its localStorage
+  ifAllowed(() => localStorage.setItem(name, JSON.stringify(value)));
+  ifAllowed(() => history.replaceState({ ...history.state, [name]: value }, ""));
+}
+
+/** Returns undefined if the browser denies access, or if there is no browser. */
+export function ifAllowed<T>(access: () => T): T | undefined {
+  try {
+    return access();
+  } catch {
+    return undefined;
+  }
+}
