@@ -141,7 +141,7 @@ test("a player's visit to the example casino", async (t) => {
 
   const lines = await statement();
   assert.equal(lines.filter(({ kind }) => kind === "play").length, clicks);
-  assert.equal(sum(lines, "costMinor"), 40 + 1500 + 40);
-  assert.equal(await minorOf(page.locator("#balance")), 10_000 - 1580 + sum(lines, "paidMinor"));
+  assert.equal(sum(lines, "costMinor"), 20 + 1500 + 20);
+  assert.equal(await minorOf(page.locator("#balance")), 10_000 - 1540 + sum(lines, "paidMinor"));
   await balanceIsLedgers(page);
 });

@@ -6,7 +6,19 @@ import { audit, link, playRound, serve, tab, verifyNewest } from "./browser.js";
 test("a studio's own game is played and verified", async (t) => {
   const page = await tab(t);
   await page.goto(link);
+  await page.locator(".cover").waitFor();
+  await audit(page, "preview-cover");
+  assert.ok(
+    await page.locator("canvas").evaluate((reels) =>
+      reels
+        .getContext("2d")
+        .getImageData(0, 0, reels.width, reels.height)
+        .data.every((byte) => !byte),
+    ),
+    "reels of a guessed shape",
+  );
   await playRound(page);
+  assert.equal(await page.locator(".cover").count(), 0);
   assert.match(await verifyNewest(page), /^Verified/);
   await audit(page, "preview");
 });

@@ -16,7 +16,7 @@ function randomOf(state) {
   };
 }
 
-/** Runs in the page. For each step, it notes the displayed stake, or the price on a Pay button that was just pressed. */
+/** Runs in the page. For each step, it notes the displayed cost, or the price on a Pay button that was just pressed. */
 function witness() {
   delete self.WebTransport;
   const minorOf = (element) => Number(element.textContent.replace(/\D/g, ""));
@@ -33,7 +33,8 @@ function witness() {
   self.fetch = (url, request) => {
     const { session, step, requestId } = String(url).endsWith("/Play") ? JSON.parse(request.body) : {};
     if (requestId && !localStorage.getItem(requestId)) {
-      const stake = minorOf(document.querySelector(".controls option:checked"));
+      const stake =
+        minorOf(document.querySelector(".spin")) || minorOf(document.querySelector(".controls option:checked"));
       localStorage.setItem(requestId, JSON.stringify({ session, step, stake, confirmed }));
       confirmed = undefined;
     }
@@ -69,7 +70,7 @@ async function move(page, random) {
 const { games } = await operate("PlayerService/ListGames", {});
 assert.ok(games.length > 0);
 
-for (const [index, { id, modes }] of games.entries()) {
+for (const [index, { id }] of games.entries()) {
   test(`${id}, seed ${seed}`, async (t) => {
     const [page, { launch, statement, deposit }] = [await phone(t), await newCustomer()];
     await deposit("more", 10_000_000);
@@ -81,7 +82,7 @@ for (const [index, { id, modes }] of games.entries()) {
     await inspect(page, `${id}-rules`);
     await page.keyboard.press("Escape");
     await page.locator("dialog").waitFor({ state: "detached" });
-    await (modes.length > 1 ? buy : spin)(page);
+    await ((await page.locator(".buy").count()) ? buy : spin)(page);
     await inspect(page, id);
     // The player taps through the bought round, and once too often.
     const paidRounds = async () => (await statement()).filter(({ costMinor }) => costMinor > 0);

@@ -124,6 +124,22 @@ test("a round states what its mode costs", async (t) => {
   assert.deepEqual([round.mode, round.payoutMultiplier, round.costMultiplier], ["ANTE_BET", 1.9, 1.25]);
 });
 
+test("a game starts at the player's last stake instead of the brand's default", async () => {
+  const { Adapter } = await load("stake-engine/adapter");
+  const modes = [{ name: "base", original: "base", costX100: 100 }];
+  const wallet = { ...euro, balanceMinor: 900n, carryFraction: 0n, sessions: [] };
+  const rules = { modes: ["base"], betLevelsMinor: [10n, 20n, 100n], defaultBetMinor: 100n };
+  const launched = {
+    wallet,
+    game: { unitStake: 100n, stakeMultipleMinor: 1n, modes },
+    player: { wallet: async () => ({ effect: "applied", value: wallet }) },
+    session: { rules, freeRounds: [], recentRounds: [{ round: "w-1", stakeMinor: 20n }] },
+  };
+  const adapter = new Adapter(launched, { modes, webSDK: true }, {}, { load() {}, save() {} });
+  const { config, round } = (await adapter.respond("/wallet/authenticate", "")).body;
+  assert.deepEqual([config.defaultBetLevel, round.amount], [200_000, 200_000]);
+});
+
 test("free rounds show their expiry beforehand and their total afterwards", async () => {
   const { Adapter } = await load("stake-engine/adapter");
   const modes = [{ name: "base", original: "base", costX100: 100 }];

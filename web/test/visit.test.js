@@ -44,18 +44,18 @@ test("free rounds show their terms and their total, and stay in the history afte
   const [page, { launch, statement, grant }] = [await phone(t), await newCustomer()];
   await grant("g", "lantern-ways", 3, { maxWinMinor: 50_000 });
   await page.goto(await launch("lantern-ways", { lobbyUrl: origin }));
+  assert.match(await page.getByRole("dialog").innerText(), /have 3 free.*€0.10.*at most €500.00.*expire on \w+ \d/s);
+  await inspect(page, "free-terms");
+  await button(page, "Continue").click();
   for (const left of [3, 2, 1]) {
-    assert.match(
-      await page.getByRole("dialog").innerText(),
-      RegExp(`have ${left} free.*€0.10.*at most €500.00.*expire on \\w+ \\d`, "s"),
-    );
-    if (left === 3) await inspect(page, "free-terms");
-    await button(page, "Continue").click();
+    await sees(page, RegExp(`${left} free rounds? left`));
     await spin(page);
     if (left > 1) await page.reload();
   }
   const plays = (await statement()).filter(({ kind }) => kind === "play").reverse();
   await sees(page, `They won ${euros(sum(plays, "paidMinor"))} in total.`);
+  await button(page, "Continue").click();
+  await page.getByRole("dialog").waitFor({ state: "detached" });
   await page.reload();
   await button(page, "History").click();
   assert.deepEqual(

@@ -80,7 +80,7 @@ func TestLong_PagesVisit(t *testing.T) {
 	run(c.dev, "random-input.test.js")
 }
 
-// TestLong_PagesPrizes covers bonuses that play on, the reasons for a stop, and jackpots.
+// TestLong_PagesPrizes covers bonuses that play on, the reasons for a stop, jackpots, notices and the stake.
 func TestLong_PagesPrizes(t *testing.T) {
 	tier.Long(t)
 	run := pageTests(t)
@@ -88,6 +88,8 @@ func TestLong_PagesPrizes(t *testing.T) {
 	c.awaitActivation()
 	run(c.dev, "bonus.test.js")
 	run(c.dev, "jackpot.test.js")
+	run(c.dev, "notices.test.js")
+	run(c.dev, "stake.test.js")
 }
 
 func pages(t *testing.T, rounds string) {
@@ -103,6 +105,7 @@ func pages(t *testing.T, rounds string) {
 			c.awaitCaughtUp(n.Node)
 		}
 	}
+	run(c.dev, "reload.test.js", env...)
 	c.releaseStakeGame(stakePublication(t), "zinc-mine", "stake-engine-sdk", "--hold-wins")
 	run(c.dev, "stake-engine-sdk.test.js", env...)
 	c.ask(new(any), "ledger", "verify")

@@ -1,6 +1,13 @@
-import type { Failure, Game, Session } from "@edgereel/client";
+import type { Failure, Game, RealityCheck, Session } from "@edgereel/client";
 import { type Amount, fractionsOf, stakesOf } from "@edgereel/client/page";
 import { describeFailure, t } from "./texts";
+
+export const minutes = (timeMS: number | bigint) => t("minutes", { count: Math.floor(Number(timeMS) / 60_000) });
+
+export function describeRealityCheck({ netMinor, elapsedMS }: RealityCheck, money: (minor: Amount) => string): string {
+  const figures = { time: minutes(elapsedMS), amount: money(netMinor < 0n ? -netMinor : netMinor) };
+  return t(netMinor > 0n ? "realityWon" : netMinor < 0n ? "realityLost" : "realityEven", figures);
+}
 
 /** Explains a bet that a loss limit refused: how much of the limit is left, and which stake still fits. */
 export function describeLossLimit(

@@ -1,26 +1,19 @@
 // A round that takes several steps: its banner, and playing it on without taps.
 
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { ifAllowed } from "../../../sdk/client/typescript/src/memory";
 import type { Presentation } from "../screen/presentation";
 import type { PlayState } from "./state";
 import { t } from "./texts";
 
 const preference = "edgereel.bonusPlaysOn";
 
-function loadPreference(): boolean {
-  try {
-    return localStorage.getItem(preference) !== "false";
-  } catch {
-    return true;
-  }
-}
-
 /**
  * Calls `next`, if there is one, after `pauseMS`. After a reload or a failed step, it waits for the player. The device
  * remembers a pause, for players who prefer to tap.
  */
 export function useBonus(next: (() => void) | undefined, pauseMS: number) {
-  const [wanted, setWanted] = useState(loadPreference);
+  const [wanted, setWanted] = useState(() => ifAllowed(() => localStorage.getItem(preference)) !== "false");
   const [started, setStarted] = useState(false);
   const latest = useRef(next);
   latest.current = next;
@@ -33,11 +26,7 @@ export function useBonus(next: (() => void) | undefined, pauseMS: number) {
   const toggle = () => {
     setWanted(!running);
     setStarted(true);
-    try {
-      localStorage.setItem(preference, String(!running));
-    } catch {
-      // A frame may be denied storage. The choice then lasts until a reload.
-    }
+    ifAllowed(() => localStorage.setItem(preference, String(!running)));
   };
   return { running, setStarted, toggle };
 }

@@ -18,6 +18,8 @@ interface Display {
   won: boolean;
   /** Whether the round on the screen has more than one step. */
   bonus?: boolean;
+  /** The session of the steps, if it may be an earlier one. */
+  sessionID?: string | undefined;
 }
 
 /** Keeps the reels and the outcome line in step with the session, including after a reload. */
@@ -25,7 +27,7 @@ export function useDisplay(state: PlayState, game: Game, session: Session) {
   const reels = useRef<Reels | null>(null);
   const displayOf = (steps: PlayResponse[], played: PlayResponse, costMinor: Amount): Display => {
     const shown = readRound(game.id, steps, isWhole(steps) ? state.money : undefined);
-    const bonus = played.roundOpen || steps.length > 1;
+    const bonus = played.roundOpen || !isWhole([played]);
     return { steps, shown, bonus, ...outcomeOf(played, costMinor, state.money, shown.atRisk) };
   };
   const resumed = (): Display | undefined => {
@@ -35,12 +37,15 @@ export function useDisplay(state: PlayState, game: Game, session: Session) {
     const win = amountOf(openRound.winSoFarMinor, openRound.winSoFarFraction);
     return { steps: [], won: false, bonus: true, text: t("resume", { win: state.money(win) }) };
   };
-  const [display, setDisplay] = useState<Display>(() => {
-    // A round that was waiting for its jackpot may have closed while the page loaded.
-    const { last } = session;
-    const decided = last?.jackpot && last.costMinor ? displayOf([last], last, last.costMinor) : undefined;
-    return resumed() ?? decided ?? { steps: [], won: false, text: t("prompt") };
-  });
+  const idle = (): Display => {
+    const prompt = matchMedia("(pointer: coarse)").matches ? "promptTouch" : "prompt";
+    if (!state.previous) return { steps: [], won: false, text: t(prompt) };
+    const { played, costMinor, sessionID } = state.previous;
+    const last = displayOf([played], played, costMinor);
+    // The round may be weeks old, so it is not celebrated.
+    return { ...last, sessionID, won: false, text: t("lastRound", { result: last.text }) };
+  };
+  const [display, setDisplay] = useState(() => resumed() ?? idle());
 
   // Another window may have advanced the open round.
   useEffect(() => {
@@ -48,8 +53,9 @@ export function useDisplay(state: PlayState, game: Game, session: Session) {
   }, [state.busy, session.last]);
 
   useEffect(() => {
-    if (state.finished && !state.busy) setDisplay(resumed() ?? { steps: [], won: false, text: t("prompt") });
-  }, [state.finished, state.busy]);
+    const changed = state.previous ? state.previous.played !== display.steps.at(-1) : state.finished;
+    if (changed && !state.busy) setDisplay(resumed() ?? idle());
+  }, [state.finished, state.previous, state.busy]);
 
   // Fetch the earlier steps of a resumed round one by one, if its screen needs them.
   useEffect(() => {
@@ -57,7 +63,7 @@ export function useDisplay(state: PlayState, game: Game, session: Session) {
     const needed = display.shown?.holds || (display.shown?.atRisk && display.shown.screens.length === 0);
     if (!oldest || !needed || isWhole(display.steps) || state.busy) return;
     const abort = new AbortController();
-    void session.lookUp(oldest.step - 1n, abort).then((read) => {
+    void session.lookUp(oldest.step - 1n, { session: display.sessionID, signal: abort.signal }).then((read) => {
       if (abort.signal.aborted || state.busy || read.effect !== "applied" || read.value.round !== oldest.round) return;
       const steps = [read.value, ...display.steps];
       setDisplay({ ...display, steps, shown: isWhole(steps) ? readRound(game.id, steps, state.money) : display.shown });

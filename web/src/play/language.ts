@@ -2,6 +2,7 @@
 // the time before a launch has succeeded, and for a launch that fails.
 
 import type { Player } from "@edgereel/client";
+import { ifAllowed } from "../../../sdk/client/typescript/src/memory";
 import { type LanguageFile, setLanguage } from "./texts";
 
 /** The longest time by which the texts may delay the game. */
@@ -12,12 +13,9 @@ const storageKey = () => `edgereel.language:${location.pathname}`;
 
 /** Uses the files that the browser has kept, if they are for this language. The default is their own language. */
 export function recallLanguage(tag?: string): void {
-  let kept: { tag: string; files: LanguageFile[] } | null = null;
-  try {
-    kept = JSON.parse(localStorage.getItem(storageKey()) ?? "null");
-  } catch {
-    // A frame may have no storage.
-  }
+  const kept = ifAllowed<{ tag: string; files: LanguageFile[] }>(() =>
+    JSON.parse(localStorage.getItem(storageKey()) ?? ""),
+  );
   const wanted = tag ?? kept?.tag ?? navigator.language;
   setLanguage(wanted, kept?.tag === wanted ? kept.files : undefined);
 }
@@ -27,9 +25,5 @@ export async function loadLanguage(player: Player, tag: string): Promise<void> {
   if (read.effect !== "applied") return recallLanguage(tag);
   const files = read.value.map((text): LanguageFile => JSON.parse(text));
   setLanguage(tag, files);
-  try {
-    localStorage.setItem(storageKey(), JSON.stringify({ tag, files }));
-  } catch {
-    // A frame may have no storage.
-  }
+  ifAllowed(() => localStorage.setItem(storageKey(), JSON.stringify({ tag, files })));
 }

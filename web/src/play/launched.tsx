@@ -23,13 +23,14 @@ export async function startLaunched(): Promise<void> {
   );
   const result = await launch();
   if (result.effect === "applied") {
-    const { player, wallet, game, language } = result.value;
-    await loadLanguage(player, language);
-    document.title = game.name || game.id;
+    const { player, wallet, game, session, language } = result.value;
     const state = new PlayState(player, wallet, result.value);
+    await Promise.all([loadLanguage(player, language), state.enter(game, session)]);
+    document.title = game.name || game.id;
     render(<Page state={state} launched={result.value} />, document.body);
     if (!result.value.demo) void state.pots.follow();
     state.lobby.ready();
+    state.reportFinished();
     return state.lobby.balance(state.balanceMinor);
   }
   if (result.language) recallLanguage(result.language);

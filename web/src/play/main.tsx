@@ -47,8 +47,18 @@ function Page({ site, state, games }: { site: Site; state: PlayState; games: Gam
 
 function Room({ site, state, game }: { site: Site; state: PlayState; game: Game }) {
   const [sat, setSat] = useState<Applied<Session> | NotApplied>();
-  const sit = () => void state.player.sit(game.id).then(setSat);
-  useEffect(sit, []);
+  const [left] = useState(() => new AbortController());
+  const sit = async () => {
+    const result = await state.player.sit(game.id);
+    if (result.effect === "applied") await result.value.recall();
+    if (left.signal.aborted) return;
+    if (result.effect === "applied") await state.enter(game, result.value);
+    setSat(result);
+  };
+  useEffect(() => {
+    void sit();
+    return () => left.abort();
+  }, []);
   useEffect(() => void scrollTo(0, 0), []);
   return (
     <main class="room">

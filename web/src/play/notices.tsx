@@ -1,13 +1,14 @@
 // The dialogs that interrupt play.
 
-import type { FreeRounds, PlayerRound, Session } from "@edgereel/client";
+import type { FreeRounds, Session } from "@edgereel/client";
 import type { Controls, Wager } from "@edgereel/client/game";
+import type { Amount } from "@edgereel/client/page";
 import type { VNode } from "preact";
 import { useRef } from "preact/hooks";
+import { describeRealityCheck } from "./advice";
 import { Dialog } from "./dialog";
 import { Exit } from "./exit";
 import { describePrize } from "./outcome";
-import { minutes } from "./protection";
 import type { PlayState } from "./state";
 import { localTime, t } from "./texts";
 
@@ -16,12 +17,15 @@ export function useNotice(
   state: PlayState,
   session: Session,
   controls: Controls,
-  wager: Wager,
+  { wager, cost }: { wager: Wager; cost: Amount },
   showHistory: () => void,
 ): VNode | undefined {
   const { money, lobby } = state;
   /** The grant whose rounds the player has begun, until they have seen its total. */
-  const begun = useRef("");
+  const begun = useRef<string | undefined>(undefined);
+  const seen = state.current?.seen;
+  const lastGrant = session.recentRounds?.[0]?.grantId ?? state.previous?.played.freeRound?.grantId;
+  begun.current ??= seen?.marks.begun || (lastGrant !== seen?.marks.totalled && lastGrant) || "";
   begun.current ||= session.openRound?.grantId ?? "";
   const notice = (title: string, texts: string[], proceed?: [label: string, action: () => void], other?: VNode) => {
     const close = () => {
@@ -48,6 +52,7 @@ export function useNotice(
     );
   };
   const begin = (grantId: string) => () => {
+    seen?.mark(grantId ? { begun: grantId } : { begun: "", totalled: begun.current });
     begun.current = grantId;
   };
 
@@ -57,7 +62,7 @@ export function useNotice(
   if (state.finished)
     return notice(
       t("finished"),
-      [resultOf(state, state.finished.result), describePrize(state.finished.result?.jackpot, money, state.tierName)],
+      [resultOf(state), describePrize(state.finished.result?.jackpot, money, state.tierName)],
       [t("continue"), () => state.dismissFinished()],
     );
   if (session.openRound) return undefined;
@@ -65,7 +70,7 @@ export function useNotice(
   if (begun.current && begun.current !== wager.grantId) {
     const ended = session.grant(begun.current);
     const total = ended ? t("freeTotal", { win: money(ended.wonMinor) }) : t("finishedUnknown");
-    const next = t("freeThenPaid", { stake: money(wager.stakeMinor), balance: money(state.balanceMinor) });
+    const next = t("freeThenPaid", { stake: money(cost), balance: money(state.balanceMinor) });
     return notice(t("freeOver"), [total, wager.grantId ? "" : next], [t("continue"), begin("")]);
   }
   const grant = !begun.current && wager.grantId && session.grant(wager.grantId);
@@ -76,10 +81,8 @@ export function useNotice(
       [t("continue"), begin(grant.grantId)],
       <Postpone state={state} controls={controls} />,
     );
-  const { due, netMinor, elapsedMS } = session.realityCheck;
-  if (!due) return undefined;
-  const figures = { time: minutes(elapsedMS), amount: money(netMinor < 0n ? -netMinor : netMinor) };
-  const text = t(netMinor > 0n ? "realityWon" : "realityLost", figures);
+  if (!session.realityCheck.due) return undefined;
+  const text = describeRealityCheck(session.realityCheck, money);
   return notice(t("realityCheck"), [text], [t("keepPlaying"), () => session.realityCheck.acknowledge()]);
 }
 
@@ -88,6 +91,7 @@ export function Postpone({ state, controls }: { state: PlayState; controls: Cont
   const toggle = () => {
     if (state.busy) return;
     controls.stopAutoplay();
+    state.current?.seen.mark({ begun: "", postponed: controls.wager.grantId ?? "" });
     controls.freeRoundsPostponed = !controls.freeRoundsPostponed;
     state.onChange();
   };
@@ -106,9 +110,11 @@ function termsOf({ money }: PlayState, { stakeMinor, maxWinMinor, expiresAtMs }:
   ];
 }
 
-function resultOf({ money }: PlayState, round: PlayerRound | undefined): string {
+function resultOf({ money, finished, current }: PlayState): string {
+  const round = finished?.result;
   if (!round) return t("finishedUnknown");
   const win = money(round.paidMinor);
   if (round.resolution === "refund") return t("finishedRefund", { win });
-  return t(round.resolution ? "finishedForYou" : "finishedElsewhere", { win });
+  if (round.resolution) return t("finishedForYou", { win });
+  return t(current?.seen.marks.missed ? "finishedElsewhere" : "finishedPaid", { win });
 }

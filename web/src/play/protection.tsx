@@ -3,6 +3,7 @@
 import type { Session } from "@edgereel/client";
 import { useEffect, useState } from "preact/hooks";
 import { Table } from "../common/parts";
+import { minutes } from "./advice";
 import type { PlayState } from "./state";
 import { isTextKey, t } from "./texts";
 
@@ -10,8 +11,6 @@ interface Props {
   state: PlayState;
   session: Session;
 }
-
-export const minutes = (timeMS: number | bigint) => t("minutes", { count: Math.floor(Number(timeMS) / 60_000) });
 
 /** Renders the calling component again every second. */
 export function useSeconds(): void {

@@ -1,10 +1,10 @@
 import type { Bet, Game, PlayResponse, Session } from "@edgereel/client";
 import { type AutoplayLimits, Controls, choicesOf, modeLabel, type Purchase, type Rules } from "@edgereel/client/game";
-import { actionsOf, exactCostOf } from "@edgereel/client/page";
+import { actionsOf, costOf, exactCostOf, freeBet } from "@edgereel/client/page";
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { Presentation } from "../screen/presentation";
-import { hueOf, rolesOf } from "../screen/symbols";
+import { hueOf, rolesOf, sampleOf } from "../screen/symbols";
 import { ScreenView, WinList } from "../screen/view";
 import { Banner, useBonus } from "./bonus";
 import { AutoplayDialog, PurchaseDialog } from "./confirm";
@@ -50,8 +50,15 @@ function useSettled({ state, session }: Props, controls: Controls) {
     netMinor: session.realityCheck.netMinor,
   };
   const settled = useRef(current);
-  if (!state.busy) settled.current = current;
+  if (!state.spinning) settled.current = current;
   return settled.current;
+}
+
+function controlsOf(props: Props): Controls {
+  const controls = new Controls(props, { antes: true });
+  const grantId = freeBet(props.game, props.session)?.grantId;
+  controls.freeRoundsPostponed = Boolean(grantId) && grantId === props.state.current?.seen.marks.postponed;
+  return controls;
 }
 
 function featureOf({ counter, feature }: Presentation, rules: Rules | undefined): string {
@@ -61,7 +68,7 @@ function featureOf({ counter, feature }: Presentation, rules: Rules | undefined)
 export function Slot(props: Props) {
   const { state, game, session, children } = props;
   const { money } = state;
-  const [controls] = useState(() => new Controls(props));
+  const [controls] = useState(() => controlsOf(props));
   const { round, wager, fixed, purchases, spinBet, freeLeft, netMinor } = useSettled(props, controls);
   const display = useDisplay(state, game, session);
   const { rules, absence, current = game } = useRules(state, game, session);
@@ -71,7 +78,9 @@ export function Slot(props: Props) {
     state.refresh();
     setPanel("history");
   };
-  const notice = useNotice(state, session, controls, wager, () => setPanel("history"));
+  const cost = exactCostOf(game, wager);
+  const price = round || wager.grantId || cost === wager.stakeMinor ? "" : money(cost);
+  const notice = useNotice(state, session, controls, { wager, cost }, () => setPanel("history"));
   const covered = Boolean(panel || notice);
   const dropStrayClick = useStrayClickFilter(covered);
   const buttons = useRef<HTMLDivElement>(null);
@@ -80,7 +89,6 @@ export function Slot(props: Props) {
   const choosing = !spinBet && choices.length > 0;
   const { autoplayLeft } = controls;
   useSeconds();
-  state.current = { game, session };
 
   const step = async (bet: Bet): Promise<PlayResponse | undefined> => {
     if (!state.canPlay) return undefined;
@@ -125,8 +133,12 @@ export function Slot(props: Props) {
     closePanel();
   };
   state.lobby.onFollow = stopAutoplay;
+  state.onOtherWindow = stopAutoplay;
   controls.onAutoplayEnd = (reason) => state.tell(t(`autoplay_${reason}`));
   useSpaceBar(spin);
+  useLayoutEffect(() => {
+    if (wager.grantId) state.tell(""); // the refusal was that of another bet
+  }, [wager.grantId]);
   useLayoutEffect(() => {
     if (autoplayLeft && (covered || state.lobby.paused)) stopAutoplay();
   });
@@ -164,6 +176,7 @@ export function Slot(props: Props) {
           {prize && display.won && latest?.costMinor && prize.prizeMinor > latest.costMinor ? (
             <Prize state={state} prize={prize} open={latest.roundOpen} />
           ) : null}
+          {!display.shown && sampleOf(game.id).length === 0 && <p class="cover">{game.name || game.id}</p>}
         </ScreenView>
         <WinList {...look} shown={display.text ? display.shown : undefined} />
       </div>
@@ -217,6 +230,7 @@ export function Slot(props: Props) {
           )}
           <button type="button" class={spinBet ? "spin" : "spin waiting"} aria-disabled={state.busy} onClick={spin}>
             {choosing ? t("choose") : (choices[0]?.label ?? t(wager.grantId ? "freeRound" : "spin"))}
+            {price && ` ${price}`}
           </button>
         </div>
       </div>
@@ -241,7 +255,13 @@ export function Slot(props: Props) {
           <Rounds state={state} game={game} session={session} />
         </Dialog>
       )}
-      {panel === "autoplay" && <AutoplayDialog money={money} stakeMinor={wager.stakeMinor} answer={startAutoplay} />}
+      {panel === "autoplay" && (
+        <AutoplayDialog
+          money={money}
+          stakeMinor={price ? costOf(game, wager) : wager.stakeMinor}
+          answer={startAutoplay}
+        />
+      )}
       {typeof panel === "object" && (
         <PurchaseDialog {...panel} money={money} mode={modeLabel(rules, panel.purchase.mode)} />
       )}

@@ -11,7 +11,7 @@ import type {
   Wallet,
   WalletChange,
 } from "@edgereel/client";
-import { CasinoBalance, Lobby, Pots, RoundHistory } from "@edgereel/client/game";
+import { CasinoBalance, Lobby, Pots } from "@edgereel/client/game";
 import {
   type Amount,
   formatMoney,
@@ -26,6 +26,7 @@ import { tierNameOf } from "../common/tiers";
 import type { Step } from "../verify/replay";
 import { describeLossLimit } from "./advice";
 import { saveProof } from "./proof";
+import { Seen } from "./seen";
 import { describeFailure, language } from "./texts";
 import { type Verdict, verify } from "./verify";
 
@@ -56,6 +57,9 @@ function roundCost(debitMinor: bigint, listed: Amount): Amount {
   return debitMinor && wholeDifference ? debitMinor : listed;
 }
 
+/** What the notice about a finished round needs. */
+export type Ending = Pick<PlayerRound, "round" | "paidMinor" | "resolution" | "jackpot">;
+
 export interface Gap {
   atMS: number;
   tookMS: number;
@@ -71,6 +75,8 @@ export class PlayState {
   payments: WalletChange[] = [];
   /** Whether a step or a verification is in progress. */
   busy = false;
+  /** Whether the result of a step has yet to be shown. The minimum spin time can keep the page busy for longer. */
+  spinning = false;
   verifying = false;
   /** When the pending step was sent, and how long the previous step took. */
   waitingSinceMS: number | undefined;
@@ -80,20 +86,26 @@ export class PlayState {
   needsDeposit = false;
   /** Why this page cannot continue, or "" if it can. */
   ended = "";
-  /** Set until the player has seen that their open round ended without this page. */
-  finished: { result?: PlayerRound | undefined } | undefined;
+  /** Set until the player has seen that a round ended without this page, or that its jackpot was paid. */
+  finished: { result?: Ending | undefined } | undefined;
+  /** The step that ended the game's latest round, if this page did not play it. */
+  previous: { played: PlayResponse; costMinor: Amount; sessionID: string | undefined } | undefined;
   finishedElsewhere: (PlayerRound & { game: string })[] = [];
   /** The game on the screen. */
-  current: { game: Game; session: Session } | undefined;
+  current: { game: Game; session: Session; seen: Seen } | undefined;
   readonly lobby: Lobby;
   readonly pots: Pots;
   onChange = () => {};
+  /** Runs when another window has played a step of the game on the screen. */
+  onOtherWindow = () => {};
 
   #newest: { walletSeq: bigint; balanceMinor: bigint };
   /** Settles when no refresh is running. A session accepts one call at a time. */
   #refreshed: Promise<unknown> = Promise.resolve();
   /** Whether the operator has changed the wallet since the session was last read. */
   #stale = false;
+  /** Whether a step that was sent before a reload can still arrive, and whether one may have. */
+  #lateStep: "possible" | "arrived" | "no" = "possible";
   readonly #casino: CasinoBalance | undefined;
 
   constructor(
@@ -129,7 +141,25 @@ export class PlayState {
     this.#set({ trouble, needsDeposit: false });
   }
 
+  /** Puts a game on the screen, with what the player has missed in it. Call `session.recall` first. */
+  async enter(game: Game, session: Session): Promise<void> {
+    this.current = { game, session, seen: new Seen(session.wallet, game.id) };
+    this.trouble = "";
+    this.finished = undefined;
+    await this.#catchUp();
+  }
+
+  /** Tells the lobby the result that the notice about a finished round shows. */
+  reportFinished(): void {
+    if (!this.finished?.result) return;
+    const { round, resolution, paidMinor, jackpot } = this.finished.result;
+    const roundWinMinor = resolution === "refund" ? (jackpot?.prizeMinor ?? 0n) : paidMinor;
+    this.lobby.shown({ round, roundOpen: false, roundWinMinor, jackpot });
+  }
+
   dismissFinished(): void {
+    const round = this.finished?.result?.round;
+    if (round) this.current?.seen.mark({ announced: round, missed: "" });
     this.#set({ finished: undefined, trouble: "" });
   }
 
@@ -151,10 +181,12 @@ export class PlayState {
     show: (played: PlayResponse | undefined, roundCostMinor: Amount) => Promise<void>,
   ): Promise<PlayResponse | undefined> {
     const game = this.current?.game.id ?? "";
-    const [from, beganMS] = [this.player.node, performance.now()];
-    this.#set({ busy: true, trouble: "", waitingSinceMS: beganMS });
+    const [from, beganMS, seen] = [this.player.node, performance.now(), this.current?.seen];
+    this.#set({ busy: true, spinning: true, trouble: "", waitingSinceMS: beganMS });
     this.#casino?.postpone();
     await this.#refreshed;
+    this.previous = undefined;
+    this.#lateStep = "no";
     const openBefore = session.openRound?.round;
     const { walletSeq, balanceMinor } = this.#newest;
     const before = this.wallet.seamless ? undefined : { walletSeq, balanceMinor };
@@ -182,6 +214,8 @@ export class PlayState {
     await show(played, round?.costMinor ?? 0n);
     if (played?.jackpot && played.costMinor) void this.pots.follow(); // the node may not have known the award yet
     if (round) this.#record(round, { bet, played, before });
+    if (played?.jackpot && !played.roundOpen && seen === this.current?.seen) seen?.mark({ announced: played.round });
+    this.#set({ spinning: false });
     while (session.waitMS > 0) await new Promise((resolve) => setTimeout(resolve, session.waitMS));
     await this.launched?.followRelease();
     this.#set({ busy: false });
@@ -206,24 +240,37 @@ export class PlayState {
   /** Reads the session again. If its open round has ended without this page, it looks up the result. */
   async #reread(open = this.current?.session.openRound?.round): Promise<void> {
     if (!this.current) return;
-    const { game, session } = this.current;
+    const { session, seen } = this.current;
+    const { last } = session;
     const failure = await session.refresh();
     if (failure && needsRelaunch(failure)) return this.#fail(failure);
-    if (!open || open === session.openRound?.round) return;
-    // The notice comes first, because Spin costs money again from now on.
-    this.#set({ finished: {}, trouble: "", rounds: this.rounds.filter(({ id }) => id !== open) });
-    const history = new RoundHistory(this.player, game.id);
-    await history.more();
-    const result = history.rounds.find(({ round }) => round === open);
-    if (!result) return;
-    this.finished &&= { result };
-    this.finishedElsewhere.push({ ...result, game: game.id });
-    this.lobby.shown({
-      round: open,
-      roundOpen: false,
-      roundWinMinor: result.resolution === "refund" ? (result.jackpot?.prizeMinor ?? 0n) : result.paidMinor,
-      jackpot: result.jackpot,
-    });
+    if (session.last !== last) this.onOtherWindow();
+    if (open && open !== session.openRound?.round) {
+      seen.mark({ missed: open });
+      // The notice comes first, because Spin costs money again from now on.
+      this.#set({ finished: {}, trouble: "", rounds: this.rounds.filter(({ id }) => id !== open) });
+    } else if (this.#lateStep !== "arrived") return;
+    this.#lateStep = "no";
+    await session.recall();
+    await this.#catchUp();
+    this.reportFinished();
+  }
+
+  /** Finds the last result, and the notice that the player is owed. A later round shows that they have had any older one. */
+  async #catchUp(): Promise<void> {
+    const { current } = this;
+    const played = await current?.session.lastResult();
+    if (!current || current !== this.current) return;
+    const { game, session, seen } = current;
+    const [latest] = session.recentRounds ?? [];
+    const costMinor = latest?.costMinor ?? played?.costMinor ?? 0n;
+    this.previous = played && { played, costMinor, sessionID: latest?.session || session.id };
+    const missed = session.recentRounds?.find(({ round }) => round === seen.marks.missed);
+    if (missed) this.finishedElsewhere.push({ ...missed, game: game.id });
+    const ending = latest ?? (played && { ...played, paidMinor: played.roundWinMinor, resolution: "" });
+    const unusual =
+      !session.openRound && (ending?.jackpot || ending?.resolution) && ending.round !== seen.marks.announced;
+    if (missed || unusual) this.finished = { result: missed ?? ending };
   }
 
   #fail(failure: Failure, costMinor: Amount = 0n): void {
@@ -294,6 +341,7 @@ export class PlayState {
       this.#stale ||= value.kind.endsWith("free_rounds") || value.kind.endsWith("limits");
       // The sweep or another window may have finished the open round.
       if (!this.busy && this.current?.session.openRound) this.#stale ||= value.walletSeq > this.#newest.walletSeq;
+      if (value.kind === "play" && this.#lateStep === "possible") [this.#lateStep, this.#stale] = ["arrived", true];
       this.#saw(value);
       if (!this.busy) this.#set({});
     }

@@ -14,16 +14,17 @@ interface Props {
 export function WagerFields({ state, controls, rules, wager, fixed }: Props) {
   const stakes = fixed ? [wager.stakeMinor] : controls.stakes;
   const modes = fixed ? [wager.mode] : controls.modes.map(({ name }) => name);
+  const disabled = fixed || state.spinning;
   const select = (change: Partial<Wager>) => {
-    if (!state.busy) controls.select(change);
-    state.onChange();
+    controls.select(change);
+    state.tell("");
   };
   return (
     <>
       <label>
         {t("stake")}
         <select
-          disabled={fixed}
+          disabled={disabled}
           value={String(wager.stakeMinor)}
           onChange={(e) => select({ stakeMinor: BigInt(e.currentTarget.value) })}
         >
@@ -37,7 +38,7 @@ export function WagerFields({ state, controls, rules, wager, fixed }: Props) {
       {controls.modes.length > 1 && (
         <label>
           {t("mode")}
-          <select disabled={fixed} value={wager.mode} onChange={(e) => select({ mode: e.currentTarget.value })}>
+          <select disabled={disabled} value={wager.mode} onChange={(e) => select({ mode: e.currentTarget.value })}>
             {modes.map((mode) => (
               <option key={mode} value={mode}>
                 {modeLabel(rules, mode).label}

@@ -114,7 +114,7 @@ export class Reels {
     const pen = canvas.getContext("2d");
     const width = Math.round(canvas.clientWidth * devicePixelRatio);
     const height = Math.round(canvas.clientHeight * devicePixelRatio);
-    if (!pen || width === 0) return;
+    if (!pen || width === 0 || this.#screen.grid.length === 0) return;
     if (canvas.width !== width || canvas.height !== height) {
       Object.assign(canvas, { width, height });
       this.#sprites.clear();

@@ -109,7 +109,7 @@ const shapes = [
 ];
 const tints = [coral, sky, mint, violet, pink, teal, sand, steel];
 const looks = new Map([...themes.values()].flatMap((theme) => Object.entries(theme)));
-looks.set("empty", ["", steel]).set("", ["", steel]).set("?", [mdi.mdiHelp, steel]);
+looks.set("empty", ["", steel]).set("", ["", steel]);
 
 export interface Look {
   /** An SVG path of 24 by 24, or "" for an empty cell. */
@@ -134,9 +134,9 @@ export function lookOf(symbol: string): Look {
 /** Returns a game's id without the number of its variant. */
 export const familyOf = (game: string) => game.replace(/-\d+$/, "");
 
-/** Returns the symbols to display before the first spin of a game. */
+/** Returns the symbols to display before the first spin. A studio's game has only a generic one. */
 export function symbolsOf(game: string): string[] {
-  return Object.keys(themes.get(familyOf(game)) ?? { "?": 0 });
+  return Object.keys(themes.get(familyOf(game)) ?? { [game]: 0 });
 }
 
 const traits = new Map<string, { hue: number; reels?: number; rows?: number; wild?: string; scatter?: string }>([
@@ -155,7 +155,8 @@ export function hueOf(game: string, bonus = false): number {
 
 /** Returns the reels to display before the first spin. Neighbouring reels share no symbol, so it shows no win. */
 export function sampleOf(game: string): string[][] {
-  const [{ reels = 5, rows = 3 } = {}, symbols] = [traits.get(familyOf(game)), symbolsOf(game)];
+  // The shape of a studio's game is not known yet, so it has no reels.
+  const [{ reels = 5, rows = 3 } = { reels: 0 }, symbols] = [traits.get(familyOf(game)), symbolsOf(game)];
   return Array.from({ length: reels }, (_, reel) =>
     Array.from({ length: rows }, (_, row) => symbols[(reel * rows + ((row + reel) % rows)) % symbols.length] ?? ""),
   );

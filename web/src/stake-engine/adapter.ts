@@ -1,7 +1,7 @@
 // Responds to a Stake Engine front end's calls with the session of a launched game.
 
 import type { Failure, PlayResponse, Wallet } from "@edgereel/client";
-import { CasinoBalance, Lobby } from "@edgereel/client/game";
+import { CasinoBalance, Controls, Lobby } from "@edgereel/client/game";
 import {
   type Amount,
   exactCostOf,
@@ -56,6 +56,8 @@ export class Adapter {
   readonly #bookmarks: Bookmarks;
   readonly #lobby: Lobby;
   readonly #dialogs: Dialogs;
+  /** The game has its own buttons, so this only keeps the stake for its next start. */
+  readonly #controls: Controls;
   readonly #suspense = new Suspense((paid) => {
     if (paid) this.#lobby.shown(paid);
     this.#showBalance();
@@ -92,6 +94,7 @@ export class Adapter {
     this.#bookmarks = bookmarks;
     this.#dialogs = new Dialogs(launched, (...dialog) => this.#ask(...dialog));
     this.#funds = launched.wallet;
+    this.#controls = Object.assign(new Controls(launched), { freeRoundsPostponed: true });
   }
 
   /** Starts to watch for changes of the balance that the game did not cause, such as a deposit. */
@@ -250,6 +253,8 @@ export class Adapter {
       if (!resumed) throw rejection("not_offered", "the catalogue allows no bet in this game and currency");
       config = configOf(game, session.rules, wallet, toStakeMinor(resumed.bookmark.amount, wallet));
     }
+    const last = toMicros(fractionsOf(this.#controls.wager.stakeMinor), wallet);
+    config.defaultBetLevel = config.betLevels.findLast((level) => level <= last) ?? config.minBet;
     // web-sdk ignores defaultBetLevel. It starts at 1.00, which may not be allowed, or at the last round's amount.
     const idle = this.#settings.webSDK ? { amount: config.defaultBetLevel, active: false } : null;
     return { balance: this.#tellBalance(), config, round: resumed ? this.#roundOf(resumed) : idle };
@@ -308,6 +313,8 @@ export class Adapter {
     await this.#leaveSpentGrant();
     await this.#awaitConsent(pressed);
     const played = await playUntilKnown(session, { ...bet, grantId: this.#grant?.grantId });
+    const keeps = played.effect === "applied" || bet.stakeMinor < this.#controls.wager.stakeMinor;
+    if (keeps && !this.#grant) this.#controls.select({ stakeMinor: bet.stakeMinor });
     if (played.effect === "not_applied" && !needsRelaunch(played)) await this.#catchUp();
     const first = unwrap(played);
     this.#suspense.spinning(first.round);

@@ -3,7 +3,7 @@
 import type { Failure, PlayResponse } from "@edgereel/client";
 import { type Amount, type LaunchedGame, roundWinOf } from "@edgereel/client/page";
 import { tierNameOf } from "../common/tiers";
-import { describeLossLimit } from "../play/advice";
+import { describeLossLimit, describeRealityCheck } from "../play/advice";
 import { describeFailure, localTime, t } from "../play/texts";
 import { rejection } from "./protocol";
 
@@ -39,10 +39,7 @@ export class Dialogs {
 
   realityCheck(): Promise<void> {
     const { session, money, lobbyURL } = this.#launched;
-    const { elapsedMS, netMinor } = session.realityCheck;
-    const time = t("minutes", { count: Math.floor(elapsedMS / 60_000) });
-    const amount = money(netMinor > 0n ? netMinor : -netMinor);
-    const text = t(netMinor > 0n ? "realityWon" : "realityLost", { time, amount });
+    const text = describeRealityCheck(session.realityCheck, money);
     return this.#askToContinue(t("realityCheck"), text, [t("keepPlaying"), ...(lobbyURL ? [] : [t("stopPlaying")])]);
   }
 
