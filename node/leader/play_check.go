@@ -98,6 +98,7 @@ func (s *Service) checkAttempt(ctx context.Context, v *wallet.View, game string,
 		line.Verdict, line.Explanation = verdictYes, explainAccepted(v, attempt)
 	case refused:
 		line.Verdict, line.Explanation, line.Refusal = verdictNo, explainRefusal(v, attempt, refusal), api.DetailOf(APIError(err))
+		line.Refusal.Block = s.blockBehind(&Call{Request: &edgereelv1.PlayRequest{Wallet: v.Wallet.String()}}, err)
 	default:
 		line.Verdict, line.Explanation = verdictUnknown, "The shard's leader is not ready to run the game. If that lasts, an administrator should run edgereel doctor."
 	}
