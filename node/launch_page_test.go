@@ -28,7 +28,7 @@ func (c launchCluster) testRulesAndHistory(t *testing.T) {
 	returns(t, "wrong_game", lobby.ListPlayerRounds, &edgereelv1.ListPlayerRoundsRequest{Wallet: p.wallet, Game: launchGame})
 
 	session, plays := c.openSession(t, p, "comet-spins", "k"), c.plays(1, p)
-	wins, firstSteps := map[string]int64{}, map[string]uint64{}
+	wins, firstSteps, lastSteps := map[string]int64{}, map[string]uint64{}, map[string]uint64{}
 	var last *edgereelv1.PlayResponse
 	for step := uint64(1); step < 220 || last.GetRoundOpen(); step++ { // more than one page
 		req := &edgereelv1.PlayRequest{Wallet: p.wallet, Session: session, Step: step, Action: 1}
@@ -36,7 +36,7 @@ func (c launchCluster) testRulesAndHistory(t *testing.T) {
 			req.Mode, req.StakeMinor = "buy", 10
 		}
 		last = returns(t, "", plays.Play, req)
-		wins[last.GetRound()] = last.GetRoundWinMinor()
+		wins[last.GetRound()], lastSteps[last.GetRound()] = last.GetRoundWinMinor(), step
 		if req.GetStakeMinor() > 0 {
 			firstSteps[last.GetRound()] = step
 		}
@@ -50,6 +50,9 @@ func (c launchCluster) testRulesAndHistory(t *testing.T) {
 			}
 			if step := firstSteps[round.GetRound()]; round.GetSession() != session || round.GetFirstStep() != step || round.GetMode() != "buy" || round.GetStakeMinor() != 10 {
 				t.Errorf("got %s, want a buy at a stake of 10 in step %d of %s", round, step, session)
+			}
+			if step := lastSteps[round.GetRound()]; round.GetLastStep() != step {
+				t.Errorf("got %s, want it to end in step %d", round, step)
 			}
 			delete(wins, round.GetRound())
 		}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/wallet"
 )
 
 // historyLines is how many statement lines one page of a player's rounds covers.
@@ -21,7 +22,10 @@ func (l *lobby) ListPlayerRounds(ctx context.Context, req *edgereelv1.ListPlayer
 	case admitted(ctx).demo:
 		return &edgereelv1.ListPlayerRoundsResponse{}, nil
 	}
-	ask := &edgereelv1.GetStatementRequest{Wallet: req.GetWallet(), Limit: historyLines, Cursor: req.GetCursor(), NewestFirst: true, SkipToGame: req.GetGame()}
+	ask := &edgereelv1.GetStatementRequest{Wallet: req.GetWallet(), Limit: historyLines, Cursor: req.GetCursor(), NewestFirst: true}
+	if req.GetCursor() != "" { // every launch reads the first page, and must not wait for a search of the archive
+		ask.SkipToGame = req.GetGame()
+	}
 	page := &edgereelv1.GetStatementResponse{}
 	if err := l.route(ctx, ask, page); err != nil {
 		return nil, err
@@ -48,6 +52,9 @@ func playerRounds(page *edgereelv1.GetStatementResponse, game string) *edgereelv
 		round.PaidMinor += line.GetPaidMinor() - min(line.GetCostMinor(), 0) // a refund has a negative cost
 		round.GrantId, round.Resolution = cmp.Or(round.GetGrantId(), line.GetGrantId()), cmp.Or(round.GetResolution(), line.GetResolution())
 		round.Jackpot = cmp.Or(round.GetJackpot(), line.GetJackpot())
+		if line.GetKind() == wallet.KindPlay.String() {
+			round.LastStep = max(round.GetLastStep(), line.GetStep())
+		}
 		if line.GetStakeMinor() > 0 {
 			round.Session, round.FirstStep, round.Mode, round.StakeMinor = line.GetSession(), line.GetStep(), line.GetMode(), line.GetStakeMinor()
 		}

@@ -549,6 +549,7 @@ type PlayerRound struct {
 	StakeMinor int64  `protobuf:"varint,12,opt,name=stake_minor,json=stakeMinor,proto3" json:"stake_minor,omitempty"`
 	// As in StatementLine.
 	Delivery      string `protobuf:"bytes,13,opt,name=delivery,proto3" json:"delivery,omitempty"`
+	LastStep      uint64 `protobuf:"varint,14,opt,name=last_step,json=lastStep,proto3" json:"last_step,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -672,6 +673,13 @@ func (x *PlayerRound) GetDelivery() string {
 		return x.Delivery
 	}
 	return ""
+}
+
+func (x *PlayerRound) GetLastStep() uint64 {
+	if x != nil {
+		return x.LastStep
+	}
+	return 0
 }
 
 type ProveRoundRequest struct {
@@ -915,7 +923,7 @@ const file_edgereel_v1_lobby_proto_rawDesc = "" +
 	"\x18ListPlayerRoundsResponse\x120\n" +
 	"\x06rounds\x18\x01 \x03(\v2\x18.edgereel.v1.PlayerRoundR\x06rounds\x12\x1f\n" +
 	"\vnext_cursor\x18\x02 \x01(\tR\n" +
-	"nextCursor\"\x8e\x03\n" +
+	"nextCursor\"\xab\x03\n" +
 	"\vPlayerRound\x12\x14\n" +
 	"\x05round\x18\x01 \x01(\tR\x05round\x12\x17\n" +
 	"\atime_ms\x18\x02 \x01(\x03R\x06timeMs\x12\x1d\n" +
@@ -936,7 +944,8 @@ const file_edgereel_v1_lobby_proto_rawDesc = "" +
 	"\x04mode\x18\v \x01(\tR\x04mode\x12\x1f\n" +
 	"\vstake_minor\x18\f \x01(\x03R\n" +
 	"stakeMinor\x12\x1a\n" +
-	"\bdelivery\x18\r \x01(\tR\bdelivery\"A\n" +
+	"\bdelivery\x18\r \x01(\tR\bdelivery\x12\x1b\n" +
+	"\tlast_step\x18\x0e \x01(\x04R\blastStep\"A\n" +
 	"\x11ProveRoundRequest\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x14\n" +
 	"\x05round\x18\x02 \x01(\tR\x05round\"3\n" +

@@ -5,6 +5,7 @@ import type { Controls, Wager } from "@edgereel/client/game";
 import type { Amount } from "@edgereel/client/page";
 import type { VNode } from "preact";
 import { useRef } from "preact/hooks";
+import { describeReturn, isUndelivered } from "../round/money";
 import { describeRealityCheck } from "./advice";
 import { Dialog } from "./dialog";
 import { Exit } from "./exit";
@@ -113,6 +114,8 @@ function termsOf({ money }: PlayState, { stakeMinor, maxWinMinor, expiresAtMs }:
 function resultOf({ money, finished, current }: PlayState): string {
   const round = finished?.result;
   if (!round) return t("finishedUnknown");
+  // The other texts say that the money is in the balance.
+  if (isUndelivered(round.delivery)) return t("lastRound", { result: describeReturn(round, money) });
   const win = money(round.paidMinor);
   if (round.resolution === "refund") return t("finishedRefund", { win });
   if (round.resolution) return t("finishedForYou", { win });

@@ -1,9 +1,8 @@
 import type { Bet, Game, PlayResponse, Session } from "@edgereel/client";
-import { type AutoplayLimits, Controls, choicesOf, modeLabel, type Purchase, type Rules } from "@edgereel/client/game";
+import { type AutoplayLimits, Controls, choicesOf, modeLabel, type Purchase } from "@edgereel/client/game";
 import { actionsOf, costOf, exactCostOf, freeBet } from "@edgereel/client/page";
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import type { Presentation } from "../screen/presentation";
 import { hueOf, rolesOf, sampleOf } from "../screen/symbols";
 import { ScreenView, WinList } from "../screen/view";
 import { Banner, useBonus } from "./bonus";
@@ -14,7 +13,7 @@ import { useDisplay } from "./display";
 import { useSpaceBar, useStrayClickFilter } from "./input";
 import { PotBar, Prize } from "./jackpot";
 import { Postpone, useNotice } from "./notices";
-import { describePrize } from "./outcome";
+import { describeFeature, describePrize } from "./outcome";
 import { Limits, Position, useSeconds } from "./protection";
 import { Rounds } from "./rounds";
 import { RulesText, useRules } from "./rules";
@@ -59,10 +58,6 @@ function controlsOf(props: Props): Controls {
   const grantId = freeBet(props.game, props.session)?.grantId;
   controls.freeRoundsPostponed = Boolean(grantId) && grantId === props.state.current?.seen.marks.postponed;
   return controls;
-}
-
-function featureOf({ counter, feature }: Presentation, rules: Rules | undefined): string {
-  return counter ? t(counter.of, { count: counter.left }) : (rules?.features.get(feature) ?? feature);
 }
 
 export function Slot(props: Props) {
@@ -183,7 +178,7 @@ export function Slot(props: Props) {
       <p role="status" class={display.won ? "outcome won" : "outcome"}>
         {round || spinBet || purchases.length > 0 ? display.text : t("noBets")}
         {/* Preact recreates empty text nodes on each render, which can make a screen reader repeat the result. */}
-        {display.text && display.shown?.feature ? <small> · {featureOf(display.shown, rules)}</small> : null}
+        {display.text && display.shown?.feature ? <small> · {describeFeature(display.shown, rules)}</small> : null}
         {prize && <small class="with-prize"> {describePrize(prize, money, state.tierName)}</small>}
       </p>
       <p class="facts">

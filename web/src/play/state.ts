@@ -58,7 +58,7 @@ function roundCost(debitMinor: bigint, listed: Amount): Amount {
 }
 
 /** What the notice about a finished round needs. */
-export type Ending = Pick<PlayerRound, "round" | "paidMinor" | "resolution" | "jackpot">;
+export type Ending = Pick<PlayerRound, "round" | "paidMinor" | "resolution" | "delivery" | "jackpot">;
 
 export interface Gap {
   atMS: number;
@@ -267,7 +267,7 @@ export class PlayState {
     this.previous = played && { played, costMinor, sessionID: latest?.session || session.id };
     const missed = session.recentRounds?.find(({ round }) => round === seen.marks.missed);
     if (missed) this.finishedElsewhere.push({ ...missed, game: game.id });
-    const ending = latest ?? (played && { ...played, paidMinor: played.roundWinMinor, resolution: "" });
+    const ending = latest ?? (played && { ...played, paidMinor: played.roundWinMinor, resolution: "", delivery: "" });
     const unusual =
       !session.openRound && (ending?.jackpot || ending?.resolution) && ending.round !== seen.marks.announced;
     if (missed || unusual) this.finished = { result: missed ?? ending };

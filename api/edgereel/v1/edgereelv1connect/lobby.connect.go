@@ -95,8 +95,9 @@ type LobbyServiceClient interface {
 	// GetRules returns the rules, pay table and labels of a release in one language. It can
 	// instead return the operator's texts for the page.
 	GetRules(context.Context, *v1.GetRulesRequest) (*v1.GetRulesResponse, error)
-	// ListPlayerRounds returns the wallet's rounds in one game, newest first. A page skips only so
-	// many other operations, so it can be empty without being the last one.
+	// ListPlayerRounds returns the wallet's rounds in one game, newest first. The first page covers
+	// the wallet's latest 200 operations. Later ones skip other games' operations, but only so many, so
+	// any page can be empty without being the last one.
 	// A demo has no history.
 	ListPlayerRounds(context.Context, *v1.ListPlayerRoundsRequest) (*v1.ListPlayerRoundsResponse, error)
 	// ProveRound returns a file with which anyone can check one of the wallet's closed rounds
@@ -123,8 +124,9 @@ type LobbyServiceHandler interface {
 	// GetRules returns the rules, pay table and labels of a release in one language. It can
 	// instead return the operator's texts for the page.
 	GetRules(context.Context, *v1.GetRulesRequest) (*v1.GetRulesResponse, error)
-	// ListPlayerRounds returns the wallet's rounds in one game, newest first. A page skips only so
-	// many other operations, so it can be empty without being the last one.
+	// ListPlayerRounds returns the wallet's rounds in one game, newest first. The first page covers
+	// the wallet's latest 200 operations. Later ones skip other games' operations, but only so many, so
+	// any page can be empty without being the last one.
 	// A demo has no history.
 	ListPlayerRounds(context.Context, *v1.ListPlayerRoundsRequest) (*v1.ListPlayerRoundsResponse, error)
 	// ProveRound returns a file with which anyone can check one of the wallet's closed rounds

@@ -332,6 +332,7 @@ export interface PlayerRound {
   readonly mode?: string;
   readonly stakeMinor?: bigint;
   readonly delivery: string;
+  readonly lastStep: bigint;
 }
 
 export interface ListPlayerRoundsResponse {
@@ -801,6 +802,7 @@ export const fields: Record<string, Record<string, string>> = {
     mode: "string",
     stakeMinor: "bigint",
     delivery: "string",
+    lastStep: "bigint",
   },
   ListPlayerRoundsResponse: {
     rounds: "PlayerRound[]",

@@ -236,17 +236,12 @@ export class Session {
     const [round] = this.#recentRounds ?? [];
     if (this.openRound) return undefined;
     const session = round?.session || this.id;
-    // Where a closed session ended is not known, so its round is read from the start.
     let step = session === this.id ? (this.#state?.nextStep ?? 1n) - 1n : 0n;
-    if (round?.firstStep && round.firstStep > step) step = round.firstStep;
-    return within(recallLimitMS, [], async (soon) => {
-      for (; step; step++) {
-        const read = await this.lookUp(step, { session, signal: soon });
-        if (read.effect !== "applied" || (round && read.value.round !== round.round)) break;
-        if (!read.value.roundOpen) return read.value;
-      }
-      return undefined;
-    });
+    if (round?.lastStep && round.lastStep > step) step = round.lastStep;
+    if (!step) return undefined;
+    const read = await within(recallLimitMS, [], (signal) => this.lookUp(step, { session, signal }));
+    if (read.effect !== "applied" || read.value.roundOpen) return undefined;
+    return !round || read.value.round === round.round ? read.value : undefined;
   }
 
   /** A round that waits for a jackpot has no result to show and takes no step. Looking it up waits for the decision. */

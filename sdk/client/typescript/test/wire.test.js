@@ -39,7 +39,7 @@ test("an effect of a newer node is unknown", async () => {
 });
 
 for (const [directory, limitKB] of [
-  ["dist", 16.5],
+  ["dist", 17],
   ["dist/page", 7],
   ["dist/game", 6],
 ]) {
