@@ -119,6 +119,26 @@ func (s *Shard) ClaimsAfter(operator string, after Hash, limit int) (claims []Cl
 	return claims, next, err
 }
 
+// ClaimOfWallet looks for a wallet's claim among limit directory entries, starting at from. It
+// unpacks no other entry. next is where to continue, or zero if the search has ended.
+func (s *Shard) ClaimOfWallet(id, from ID, limit int) (claim *Claim, next ID) {
+	if s.persons.root == nil || id.IsZero() {
+		return nil, ID{}
+	}
+	_ = s.persons.root.ascendFrom(&from, 0, func(key ID, b []byte) error {
+		switch limit--; {
+		case limit < 0:
+			next = key
+		case bytes.HasPrefix(b[len(key):], id[:]): // the rest of the digest comes first
+			claim, _ = s.claimed(Hash(slices.Concat(key[:], b[:len(key)])))
+		default:
+			return nil
+		}
+		return errPageFull
+	})
+	return claim, next
+}
+
 // ClaimAt returns the claim with a digest, and reports whether there is one.
 func (s *Shard) ClaimAt(lookup Hash) (Claim, bool) {
 	c, err := s.claimed(lookup)

@@ -73,9 +73,13 @@ func ParseItemID(text string) (id ItemID, err error) {
 	return ItemID{}, fmt.Errorf("%.64q is not a transaction id: it has %d hexadecimal digits, followed by -bet, -win or -cancel", text, digits)
 }
 
-// ParseCasinoID reads the id of a transaction or a round, as the casino has them. The result for a round has no Kind.
+// ParseCasinoID reads the id of a transaction or a round, as the casino has them, also in the form
+// of a UUID. The result for a round has no Kind.
 func ParseCasinoID(text string) (id ItemID, ok bool) {
-	text = strings.ToLower(text)
+	const uuidDashes = 4
+	if text = strings.ToLower(text); strings.Count(text, "-") >= uuidDashes {
+		text = strings.Replace(text, "-", "", uuidDashes)
+	}
 	if id, err := ParseItemID(text); err == nil {
 		return id, true
 	}

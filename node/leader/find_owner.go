@@ -1,9 +1,7 @@
 package leader
 
 import (
-	"bytes"
 	"context"
-	"slices"
 
 	"google.golang.org/protobuf/proto"
 
@@ -11,22 +9,26 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
+// ownerPage is how many directory entries are compared while the shard is locked.
+const ownerPage = 8192
+
 // findOwner scans this shard's part of the directory, because no index leads from a wallet to its
 // player. The replica may be behind, so the caller must confirm the result by the player's id.
-func (s *Service) findOwner(ctx context.Context, call *Call, req *edgereelv1.FindOwnerRequest) (_ proto.Message, err error) {
+func (s *Service) findOwner(ctx context.Context, call *Call, req *edgereelv1.FindOwnerRequest) (proto.Message, error) {
 	if s.cfg.OpenIdentity == nil {
 		return nil, unknownProcedure(call)
 	}
-	res := &edgereelv1.FindOwnerResponse{}
-	for after := (wallet.Hash{}); ctx.Err() == nil; {
-		var claims []wallet.Claim
-		s.cfg.Group.View(func(sh *wallet.Shard) { claims, after, err = sh.ClaimsAfter(call.Principal.GetOperator(), after, indexPage) })
-		if i := slices.IndexFunc(claims, func(c wallet.Claim) bool { return bytes.Equal(c.Wallet[:], req.GetWalletId()) }); i >= 0 {
-			res.Player, err = s.claimant(&claims[i])
-			return res, err
+	var id, from wallet.ID
+	copy(id[:], req.GetWalletId())
+	for ctx.Err() == nil {
+		var claim *wallet.Claim
+		s.cfg.Group.View(func(sh *wallet.Shard) { claim, from = sh.ClaimOfWallet(id, from, ownerPage) })
+		if claim != nil && claim.Operator == call.Principal.GetOperator() {
+			player, err := s.claimant(claim)
+			return &edgereelv1.FindOwnerResponse{Player: player}, err
 		}
-		if err != nil || after.IsZero() {
-			return res, err
+		if from.IsZero() {
+			return &edgereelv1.FindOwnerResponse{}, nil
 		}
 	}
 	return nil, stillIndexing()

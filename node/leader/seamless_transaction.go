@@ -29,7 +29,19 @@ const (
 	searchPerCall = 2 * time.Second
 )
 
-func (s *Service) describeCasinoTransaction(ctx context.Context, call *Call, w wallet.ID, id wallet.ItemID, bet placedBet, cursor string) (proto.Message, error) {
+// describeCasinoTransaction takes the wallet from the id if w is zero.
+func (s *Service) describeCasinoTransaction(ctx context.Context, call *Call, w wallet.ID, id wallet.ItemID, cursor string) (proto.Message, error) {
+	bet, err := s.findBet(ctx, id.Bet)
+	if err != nil {
+		return nil, err
+	}
+	if w.IsZero() {
+		owned := false
+		if s.cfg.Group.View(func(sh *wallet.Shard) { owned = call.own(sh, bet.wallet()) == nil }); !owned {
+			return &edgereelv1.LookUpTransactionResponse{State: stateUnknown, Meaning: "The id leads to none of your wallets. If it is older than ledger version 12, name its wallet."}, nil
+		}
+		w = bet.wallet()
+	}
 	search := casinoSearch{trail: s.trailOf(ctx, w), item: id}
 	s.cfg.Group.View(func(sh *wallet.Shard) { search.outbox, _ = sh.Outbox(w) })
 	// Reading the wallet after its outbox finds a bet that has moved from there to the journal meanwhile.

@@ -42,7 +42,10 @@ func TestLookUpTransaction_FindsWhatACasinoWasSent(t *testing.T) {
 		p.lookUp(t, round+"-win", "", "APPLIED", "has not acknowledged")
 		c.intercept.Store(nil)
 		<-time.After(time.Minute)
-		for id, meaning := range map[string]string{round + "-bet": "was played", round + "-win": "has acknowledged", strings.ToUpper(round): "has ended"} {
+		for id, meaning := range map[string]string{
+			round + "-bet": "was played", round + "-win": "has acknowledged", strings.ToUpper(round): "has ended",
+			round[:8] + "-" + round[8:12] + "-" + round[12:16] + "-" + round[16:20] + "-" + round[20:] + "-bet": "was played",
+		} {
 			if line := p.lookUp(t, id, "", "APPLIED", meaning).GetTransaction(); line.GetRound() != played.GetRound() || line.GetCostMinor() != 100 || line.GetPaidMinor() != played.GetWinMinor() {
 				t.Errorf("%s has the line {%v}", id, line)
 			}

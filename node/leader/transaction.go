@@ -24,18 +24,8 @@ func (s *Service) lookUpTransaction(ctx context.Context, call *Call, req *edgere
 
 func (s *Service) describeTransaction(ctx context.Context, call *Call, req *edgereelv1.LookUpTransactionRequest) (proto.Message, error) {
 	id, sentToCasino := wallet.ParseCasinoID(req.GetTransactionId())
-	var bet placedBet
-	var err error
-	if sentToCasino {
-		if bet, err = s.findBet(ctx, id.Bet); err != nil {
-			return nil, err
-		}
-	}
 	if sentToCasino && req.GetWallet() == "" {
-		if s.cfg.Group.View(func(sh *wallet.Shard) { err = call.own(sh, bet.wallet()) }); err != nil {
-			return &edgereelv1.LookUpTransactionResponse{State: stateUnknown, Meaning: "The id leads to none of your wallets. If it is older than ledger version 12, name its wallet."}, nil
-		}
-		return s.describeCasinoTransaction(ctx, call, bet.wallet(), id, bet, req.GetCursor())
+		return s.describeCasinoTransaction(ctx, call, wallet.ID{}, id, req.GetCursor())
 	}
 	found, err := s.read(ctx, call, req.GetWallet())
 	if err != nil {
@@ -43,7 +33,7 @@ func (s *Service) describeTransaction(ctx context.Context, call *Call, req *edge
 	}
 	v := found.View
 	if sentToCasino && v.Seamless {
-		return s.describeCasinoTransaction(ctx, call, v.Wallet, id, bet, req.GetCursor())
+		return s.describeCasinoTransaction(ctx, call, v.Wallet, id, req.GetCursor())
 	}
 	var t wallet.Transaction
 	check := s.checkKeys(func(sh *wallet.Shard) *wallet.KeyCheck {

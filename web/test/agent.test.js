@@ -140,6 +140,12 @@ test("a link opens in a new tab without signing in, and signing out ends both", 
   await page.getByRole("link", { name: "Money", exact: true }).click({ modifiers: ["ControlOrMeta"] });
   const other = await opened;
   await sees(other, "carla at demo");
+  await page.goto(new URL("/nodes.json", consoleURL).href);
+  await button(other, "Sign out").click();
+  await page.goBack();
+  await signIn(page, process.env.EDGEREEL_SUPPORT_TOKEN);
+  await signIn(other, process.env.EDGEREEL_SUPPORT_TOKEN);
+  await sees(page, "carla at demo");
   await button(other, "Sign out").click();
   await button(page, "Sign in").waitFor();
 });

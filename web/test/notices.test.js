@@ -52,6 +52,20 @@ test("the end of free rounds is announced after a reload, also on another device
   await showsOnce(await open(t, await customer.launch("harbor-lines")), text);
 });
 
+test("a further grant ends a postponement, and a total is not repeated", async (t) => {
+  const customer = await newCustomer();
+  await customer.grant("first", "harbor-lines", 1);
+  const page = await open(t, await customer.launch("harbor-lines"));
+  await button(page, "Play later").click();
+  await customer.grant("second", "harbor-lines", 5, { expiresAtMs: Date.now() + 7_200_000 });
+  await showsOnce(page, "You have 1 free round");
+  await spin(page);
+  await button(page, "Continue").click();
+  await showsOnce(page, "You have 5 free rounds");
+  await operate("PromotionService/CancelFreeRounds", { wallet: customer.wallet, grantId: "second", reason: "test" });
+  await showsOnce(page, "Your free rounds are over");
+});
+
 test("a round that was finished for the player is announced after a new launch", async (t) => {
   const customer = await newCustomer();
   const page = await open(t, await customer.launch("comet-spins"));

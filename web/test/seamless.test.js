@@ -137,6 +137,7 @@ test("every view says that a win hangs, is refused or was settled, and finds a c
   await sees(lee, /lee approved that at .*Paid by hand.* kim approved that/);
   await go(lee, "Open the wallet");
   await rows(lee, "Ledger entries").first().getByText("settled").waitFor();
+  await rows(lee, "Rounds").first().getByText("win settled").waitFor();
 
   const { balanceMinor } = await casino("fay", { fault: "books-and-hangs" });
   await spin(game);

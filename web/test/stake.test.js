@@ -24,6 +24,18 @@ async function open(t, url, prepare = () => {}, options = {}) {
   return page;
 }
 
+test("after many rounds of another game, the stake does not rise and History has the round", async (t) => {
+  await offer(t);
+  const customer = await newCustomer();
+  await (await customer.openSession("harbor-lines"))({ stakeMinor: 20 });
+  const play = await customer.openSession("lantern-ways");
+  for (let n = 0; n < 1050; n++) await play();
+  const page = await open(t, await customer.launch("harbor-lines"));
+  assert.equal(await stake(page).inputValue(), "10");
+  await button(page, "History").click();
+  await button(page, "Show round 1").waitFor();
+});
+
 test("the stake outlasts a reload, the Deposit link and a change of device", async (t) => {
   await offer(t);
   const customer = await newCustomer();
@@ -38,11 +50,12 @@ test("the stake outlasts a reload, the Deposit link and a change of device", asy
   }
   await spin(page);
 
+  assert.equal(await stake(await open(t, await launch())).inputValue(), "20", "another device");
   const bare = await open(t, await launch(), denyStorage);
-  assert.equal(await stake(bare).inputValue(), "20", "another device");
-  await stake(bare).selectOption("10");
+  assert.equal(await stake(bare).inputValue(), "10", "a new launch without storage");
+  await stake(bare).selectOption("100");
   await reload(bare);
-  assert.equal(await stake(bare).inputValue(), "10", "a frame without storage");
+  assert.equal(await stake(bare).inputValue(), "100", "a reload without storage");
   await stake(bare).selectOption("200");
   await spin(bare);
 
@@ -124,7 +137,7 @@ test("an ante stays on with its cost shown, and a feature buy is confirmed each 
   await ante();
   await audit(page, "ante");
   await button(page, "Autoplay").click();
-  await sees(page, "Autoplay plays at a stake of €1.60");
+  await sees(page, "Each round costs €1.60");
   await button(page, "Cancel").click();
 
   const elsewhere = await open(t, await customer.launch("lantern-ways"));
@@ -146,6 +159,6 @@ test("the stake outlasts the loss of the player's region", async (t) => {
   await spin(page);
   await reload(page);
   await spin(page);
-  await spin(await open(t, await customer.launch("harbor-lines"), denyStorage));
+  await spin(await open(t, await customer.launch("harbor-lines")));
   assert.deepEqual(await costs(customer), [20, 20, 20, 20]);
 });

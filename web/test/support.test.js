@@ -173,7 +173,7 @@ test("a wallet's rounds are filtered and paged by links, and its statement is ex
   await page.goBack();
   await listing(461).waitFor();
 
-  await page.getByLabel("Game id").fill("Lantern-Ways ");
+  await page.getByLabel("Game id").fill("Lantern Ways ");
   await button(page, "Filter").click();
   await listing(1).waitFor();
   assert.deepEqual(await numbers(), [1]);

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -108,6 +109,9 @@ func (w *walletDeposit) Run(ctx context.Context, std *streams) error {
 		}
 		topUp := sandbox.TopUp{TransactionID: w.Transaction, Player: w.file.Players[demo].Player, Currency: w.Currency, AmountMinor: w.Amount}
 		balanceMinor, repeat, err := topUp.Send(ctx, w.file.Sandbox.URL, w.file.Sandbox.Key)
+		if !errors.Is(err, sandbox.ErrRefused) {
+			noteChange(ctx)
+		}
 		return &edgereelv1.CashResponse{BalanceMinor: balanceMinor, Repeat: repeat}, err
 	})
 }

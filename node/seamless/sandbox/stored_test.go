@@ -1,6 +1,7 @@
 package sandbox
 
 import (
+	"errors"
 	"math"
 	"net/http/httptest"
 	"os"
@@ -57,7 +58,7 @@ func TestTopUp_IsBookedOnceAndSurvivesARestart(t *testing.T) {
 			t.Errorf("run %d: the balance is %d, and repeat is %v: %v", run, balanceMinor, repeat, err)
 		}
 		for _, wrong := range []TopUp{{"bank-1", "anna", "EUR", 1}, {"2", "anna", "USD", 1}, {"3", "anna", "EUR", -1}, {"4", "anna", "EUR", math.MaxInt64}} {
-			if _, _, err := wrong.Send(t.Context(), server.URL, "key"); err == nil || !strings.HasPrefix(err.Error(), "not_applied") {
+			if _, _, err := wrong.Send(t.Context(), server.URL, "key"); !errors.Is(err, ErrRefused) {
 				t.Errorf("%v returned %v", wrong, err)
 			}
 		}

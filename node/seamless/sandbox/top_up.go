@@ -21,6 +21,9 @@ const (
 	maxBalanceMinor = 1_000_000_000_000_000
 )
 
+// ErrRefused means that a top-up was not booked. After any other error, it may have been.
+var ErrRefused = errors.New("the sandbox wallet refused the deposit")
+
 // TopUp adds play money to a player's account. Repeating it adds nothing.
 type TopUp struct {
 	TransactionID, Player, Currency string
@@ -45,10 +48,10 @@ func (t TopUp) Send(ctx context.Context, url, key string) (balanceMinor int64, r
 		err = errors.Join(err, res.Body.Close())
 	}
 	if err != nil {
-		return 0, false, fmt.Errorf("unknown: the sandbox wallet did not respond, so repeat the command: %w", err)
+		return 0, false, fmt.Errorf("the sandbox wallet did not respond, so repeat the command: %w", err)
 	}
 	if balanceMinor, err = strconv.ParseInt(string(body), 10, 64); err != nil {
-		return 0, false, fmt.Errorf("not_applied: the sandbox wallet refused the deposit: %s", bytes.TrimSpace(body))
+		return 0, false, fmt.Errorf("%w: %s", ErrRefused, bytes.TrimSpace(body))
 	}
 	return balanceMinor, res.StatusCode != http.StatusCreated, nil
 }

@@ -70,9 +70,7 @@ async function findBet(api: Api, id: string): Promise<Match[]> {
   const detail = `${money(found.betMinor, found)}, ${moment(found.betTimeMs)} UTC`;
   const { round, walletSeq } = found.transaction ?? {};
   if (round) return [{ kind: "Casino round", id, detail, link: roundLink(round, walletSeq) }];
-  return [
-    { kind: "Bet that was not played", id, detail, link: walletLink(found.wallet, { transaction: transactionId }) },
-  ];
+  return [{ kind: "Bet without a round", id, detail, link: walletLink(found.wallet, { transaction: transactionId }) }];
 }
 
 export async function findCasinoRound(api: Api, text: string): Promise<Match[]> {
@@ -85,7 +83,8 @@ export async function findCasinoRound(api: Api, text: string): Promise<Match[]> 
     const detail = `${round.operator}: ${round.game}, ${moment(round.openedAtMs)} UTC`;
     return [{ kind: "Casino round", id, detail, link: roundLink(round.round) }];
   } catch (error) {
-    if (error instanceof Refusal && error.code === "unknown_round") return [];
-    throw error;
+    if (!(error instanceof Refusal && error.code === "unknown_round")) throw error;
+    if (api.can("read-players")) return [];
+    throw new Error("a bet that was not played needs a token with the role operator, support or read-players");
   }
 }

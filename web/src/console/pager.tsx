@@ -9,12 +9,19 @@ export function usePager(items: string) {
   const { page, view, query } = parseRoute(useRoute().join("/"));
   const cursors = query[items]?.split(".") ?? [];
   const cursor = cursors.at(-1) ?? "";
-  const to = (list: string[]) => linkTo(`${page}/${view}`, { ...query, [items]: list.join(".") });
+  const link = (list: string[], word: string) => (
+    <a
+      href={linkTo(`${page}/${view}`, { ...query, [items]: list.join(".") })}
+      onClick={({ currentTarget }) => currentTarget.parentElement?.previousElementSibling?.scrollIntoView()}
+    >
+      {word} {items}
+    </a>
+  );
   const links = (next = "") =>
     (cursor || next) && (
       <p class="row">
-        {cursor && <a href={to(cursors.slice(0, -1))}>Newer {items}</a>}
-        {next && <a href={to([...cursors, next])}>Older {items}</a>}
+        {cursor && link(cursors.slice(0, -1), "Newer")}
+        {next && link([...cursors, next], "Older")}
       </p>
     );
   return [cursor, links] as const;

@@ -109,6 +109,7 @@ export function ReleaseView({ api, game, version }: { api: Api; game: string; ve
         </>
       )}
       {release?.report && <Checks api={api} report={release.report} />}
+      {release && !release.report && <p class="quiet">It has no report. A built-in game is not checked here.</p>}
       {release && <Revisions release={release} />}
       <h2>History</h2>
       <Table

@@ -51,7 +51,8 @@ export function SearchResults({ api, text }: { api: Api; text: string }) {
   const complete = lookups.every(({ value }) => value);
   // The ids of wallets and bets are random, so a failed lookup is unlikely to hide a second match for one.
   const certain = complete || (finished && Boolean(wallets.value?.length || bets.value?.length));
-  const mayExclude = players.value?.length === 0 && mayBePlayer(text) && api.can("protection");
+  const mayExclude =
+    players.value?.length === 0 && mayBePlayer(text) && !/-(bet|win|cancel)\s*$/i.test(text) && api.can("protection");
   const only = certain && new Set(matches.map(({ link }) => link)).size === 1 && matches[0]?.link;
   useEffect(() => {
     if (only) location.replace(only);
@@ -76,7 +77,7 @@ export function SearchResults({ api, text }: { api: Api; text: string }) {
       )}
       <Missing from={players} what="Players were not searched" />
       <Missing from={wallets} what="Wallets and rounds were not searched" />
-      <Missing from={bets} what="Casinos' rounds were not searched" />
+      <Missing from={bets} what="Casinos' bets were not all searched" />
       <Missing from={transactions} what="Transactions were not searched" />
     </>
   );

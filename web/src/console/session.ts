@@ -15,26 +15,26 @@ const isIdle = () => idleMS() >= idleMinutes * 60_000;
 
 /** A tab gives its token to a new one only this soon after an input, which is when a link was opened from it. */
 const shareMS = 30_000;
+const answerMS = 3000;
 
-type TabMessage = { ask?: true; token?: string; signedOut?: string };
-
-/** Signs a new tab in with the token of the tab that opened it, and signs all tabs with one token out together. */
-function useOtherTabs(keep: (token: string) => void): (message: TabMessage) => void {
-  const channel = useMemo(() => new BroadcastChannel("console"), []);
+/** Signs a new tab in with the token of the tab that opened it. */
+function useOtherTabs(keep: (token: string) => void): void {
   useLayoutEffect(() => {
+    const channel = new BroadcastChannel("console");
     const stored = () => sessionStorage.getItem("console");
-    let asking = stored() === null;
-    const timer = setTimeout(() => (asking = false), 1000);
-    channel.onmessage = ({ data: { ask, token, signedOut } }: MessageEvent<TabMessage>) => {
-      if (ask && stored() && idleMS() < shareMS) channel.postMessage({ token: stored() });
-      if (token && asking && stored() === null) keep(token);
-      if (signedOut && signedOut === stored()) keep("");
+    const answerByMS = stored() === null ? performance.now() + answerMS : 0;
+    channel.onmessage = ({ data: token }: MessageEvent<string>) => {
+      if (!token && stored() && idleMS() < shareMS) channel.postMessage(stored());
+      if (token && stored() === null && performance.now() < answerByMS) keep(token);
     };
-    if (asking) channel.postMessage({ ask: true });
-    return () => clearTimeout(timer);
+    if (answerByMS) channel.postMessage("");
+    return () => channel.close();
   }, []);
-  return (message) => channel.postMessage(message);
 }
+
+// All tabs see the end of the last token that was signed out, even one that the Back button restores later.
+const markOf = (token: string) => token.slice(-12);
+const wasSignedOut = (token: string) => localStorage.getItem("console-ended") === markOf(token);
 
 /** Removes and returns the token that a brand's sign-in page has posted, if any. It ends an earlier session. */
 export function takePostedToken(): string {
@@ -48,6 +48,7 @@ export function takePostedToken(): string {
 }
 
 function resume(site: Site) {
+  if (wasSignedOut(sessionStorage.getItem("console") ?? "")) sessionStorage.setItem("console", "");
   const stored = sessionStorage.getItem("console");
   if (!stored || !isIdle()) return { token: stored ?? site.demo?.token ?? "", notice: "" };
   sessionStorage.setItem("console", "");
@@ -57,16 +58,14 @@ function resume(site: Site) {
 /** `keep("")` signs out. `notice` says why the last session ended by itself. */
 export function useSession(site: Site) {
   const [{ token, notice }, setState] = useState(() => resume(site));
-  const store = (next: string, why = "") => {
+  const keep = (next: string, why = "") => {
+    if (!next && !why) localStorage.setItem("console-ended", markOf(token));
+    if (next && wasSignedOut(next)) localStorage.removeItem("console-ended");
     sessionStorage.setItem("console", next);
     noteInput();
     setState({ token: next, notice: why });
   };
-  const tell = useOtherTabs(store);
-  const keep = (next: string, why = "") => {
-    if (!next && !why) tell({ signedOut: token });
-    store(next, why);
-  };
+  useOtherTabs(keep);
   const onEnded = (why: string) => {
     if (sessionStorage.getItem("console") === token) keep("", `You were signed out: ${why}.`);
   };
@@ -78,10 +77,12 @@ export function useSession(site: Site) {
     // The Back button can restore this page with its memory, after a later page has ended the session.
     const onShow = () => setState(resume(site));
     addEventListener("pageshow", onShow);
+    addEventListener("storage", onShow);
     for (const name of inputs) addEventListener(name, onInput, { capture: true, passive: true });
     return () => {
       clearInterval(timer);
       removeEventListener("pageshow", onShow);
+      removeEventListener("storage", onShow);
       for (const name of inputs) removeEventListener(name, onInput, { capture: true });
     };
   }, [token]);

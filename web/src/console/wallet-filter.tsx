@@ -16,13 +16,13 @@ const follow = (link: (fields: Route["query"]) => string) => (event: SubmitEvent
 
 export function WalletFilter({ query }: { query: Route["query"] }) {
   const { id = "", player = "", game, from, to } = query;
+  const link = ({ game = "", from = "", to = "" }) => {
+    const period = to && from > to ? { from: to, to: from } : { from, to };
+    // A round shows its game's name, which usually differs from the id only in this way.
+    return linkTo("support/wallet", { id, player, game: game.toLowerCase().replace(/\s+/g, "-"), ...period });
+  };
   return (
-    <form
-      key={String([game, from, to])}
-      class="row filters"
-      aria-label="Filter"
-      onSubmit={follow((fields) => linkTo("support/wallet", { id, player, ...fields }))}
-    >
+    <form key={String([game, from, to])} class="row filters" aria-label="Filter" onSubmit={follow(link)}>
       <label>
         Game id <input name="game" defaultValue={game} autocomplete="off" autocapitalize="off" />
       </label>
@@ -39,8 +39,10 @@ export function WalletFilter({ query }: { query: Route["query"] }) {
 
 /** Finds the number that a player reads in their history, or an id that only this wallet's ledger entries know. */
 export function WalletLookup({ wallet, player }: { wallet: string; player: string }) {
-  const link = ({ text = "" }) =>
-    /^[1-9]\d*$/.test(text) ? roundLink(`${wallet}-${text}`) : walletLink(wallet, { player, transaction: text });
+  const link = ({ text = "" }) => {
+    const [, owner = wallet, number] = /^(?:([0-9a-f]{32})-)?([1-9]\d*)$/.exec(text.toLowerCase()) ?? [];
+    return number ? roundLink(`${owner}-${number}`) : walletLink(wallet, { player, transaction: text });
+  };
   return (
     <form class="row filters" aria-label="Look up in this wallet" onSubmit={follow(link)}>
       <label>

@@ -1,14 +1,16 @@
 import { amount, moment, money } from "../common/format";
-import { Table } from "../common/parts";
+import { State, Table } from "../common/parts";
 import { usePoll } from "../common/poll";
+import { isUndelivered } from "../round/money";
 import { Actions } from "./actions";
 import type { Api } from "./api";
 import { Desk, OpenForm } from "./desk";
-import { statusOf } from "./marks";
+import { statusOf, toneOfDelivery } from "./marks";
 import { Missing } from "./missing";
 import { usePager } from "./pager";
 import { Player, SimilarPlayers, useOwner } from "./player";
 import { type Route, roundLink } from "./route";
+import type { ReportedRound } from "./schema";
 import { Standing } from "./standing";
 import { Statement } from "./statement";
 import { ExportStatement } from "./statement-export";
@@ -22,12 +24,22 @@ interface Props {
 
 function Rounds({ api, query }: Props) {
   const [pageToken, links] = usePager("rounds");
-  const request = { wallet: query.id, game: query.game?.toLowerCase(), ...periodOf(query), pageToken, limit: 50 };
+  const request = { wallet: query.id, game: query.game, ...periodOf(query), pageToken, limit: 50 };
   const polled = usePoll(JSON.stringify(request), 5000, () => api.any("ReportService/ListRounds", request));
   const newest = polled.value?.rounds[0]?.operator ?? "";
   const brand = usePoll(newest, 60_000, async () =>
     newest ? (await api.any("BrandService/GetBrand", { operator: newest })).brand : undefined,
   );
+  // The reports do not know about the outbox. A win that is waiting stops play, so it is among the newest entries.
+  const seamless = Boolean(brand.value?.seamless) && api.can("read-players");
+  const entries = usePoll(String(seamless), 5000, async () =>
+    seamless ? (await api.any("OperatorService/GetStatement", { wallet: query.id, newestFirst: true })).lines : [],
+  );
+  const statusWithDelivery = (round: ReportedRound) => {
+    const line = entries.value?.find((entry) => entry.round === round.round && entry.delivery);
+    const unpaid = line && (isUndelivered(line.delivery) || line.delivery === "settled");
+    return unpaid ? <State tone={toneOfDelivery(line.delivery)}>win {line.delivery}</State> : statusOf(round);
+  };
   if (!polled.value) return <Missing from={polled} what="The list of rounds is not available" />;
   return (
     <>
@@ -44,7 +56,7 @@ function Rounds({ api, query }: Props) {
           r.grant ? "free" : amount(r.costMinor, r),
           amount(r.winMinor, r),
           brand.value?.seamless ? "at the casino" : money(r.balanceMinor, r),
-          statusOf(r),
+          statusWithDelivery(r),
         ])}
       />
       {links(polled.value.nextPageToken)}

@@ -25,8 +25,9 @@ export function useNotice(
   /** The grant whose rounds the player has begun, until they have seen its total. */
   const begun = useRef<string | undefined>(undefined);
   const seen = state.current?.seen;
-  const lastGrant = session.recentRounds?.[0]?.grantId ?? state.previous?.played.freeRound?.grantId;
-  begun.current ??= seen?.marks.begun || (lastGrant !== seen?.marks.totalled && lastGrant) || "";
+  const lastGrant = session.recentRounds?.[0]?.grantId ?? state.previous?.played.freeRound?.grantId ?? "";
+  const totalled = seen?.marks.totalled ?? [];
+  begun.current ??= seen?.marks.begun || (totalled.includes(lastGrant) ? "" : lastGrant);
   begun.current ||= session.openRound?.grantId ?? "";
   const notice = (title: string, texts: string[], proceed?: [label: string, action: () => void], other?: VNode) => {
     const close = () => {
@@ -53,7 +54,7 @@ export function useNotice(
     );
   };
   const begin = (grantId: string) => () => {
-    seen?.mark(grantId ? { begun: grantId } : { begun: "", totalled: begun.current });
+    seen?.mark(grantId ? { begun: grantId } : { begun: "", totalled: [...totalled.slice(-7), begun.current ?? ""] });
     begun.current = grantId;
   };
 
@@ -92,8 +93,8 @@ export function Postpone({ state, controls }: { state: PlayState; controls: Cont
   const toggle = () => {
     if (state.busy) return;
     controls.stopAutoplay();
-    state.current?.seen.mark({ begun: "", postponed: controls.wager.grantId ?? "" });
-    controls.freeRoundsPostponed = !controls.freeRoundsPostponed;
+    const grants = controls.freeRoundsPostponed ? [] : (state.current?.session.freeRounds ?? []);
+    state.current?.seen.mark({ begun: "", postponed: grants.map(({ grantId }) => grantId) });
     state.onChange();
   };
   return (

@@ -1,6 +1,6 @@
 import type { Bet, Game, PlayResponse, Session } from "@edgereel/client";
 import { type AutoplayLimits, Controls, choicesOf, modeLabel, type Purchase } from "@edgereel/client/game";
-import { actionsOf, costOf, exactCostOf, freeBet } from "@edgereel/client/page";
+import { actionsOf, costOf, exactCostOf } from "@edgereel/client/page";
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { hueOf, rolesOf, sampleOf } from "../screen/symbols";
@@ -53,17 +53,11 @@ function useSettled({ state, session }: Props, controls: Controls) {
   return settled.current;
 }
 
-function controlsOf(props: Props): Controls {
-  const controls = new Controls(props, { antes: true });
-  const grantId = freeBet(props.game, props.session)?.grantId;
-  controls.freeRoundsPostponed = Boolean(grantId) && grantId === props.state.current?.seen.marks.postponed;
-  return controls;
-}
-
 export function Slot(props: Props) {
   const { state, game, session, children } = props;
   const { money } = state;
-  const [controls] = useState(() => controlsOf(props));
+  const [controls] = useState(() => new Controls(props, { antes: true }));
+  controls.freeRoundsPostponed = state.current?.seen.postpones(session.freeRounds) ?? false;
   const { round, wager, fixed, purchases, spinBet, freeLeft, netMinor } = useSettled(props, controls);
   const display = useDisplay(state, game, session);
   const { rules, absence, current = game } = useRules(state, game, session);
@@ -225,7 +219,7 @@ export function Slot(props: Props) {
           )}
           <button type="button" class={spinBet ? "spin" : "spin waiting"} aria-disabled={state.busy} onClick={spin}>
             {choosing ? t("choose") : (choices[0]?.label ?? t(wager.grantId ? "freeRound" : "spin"))}
-            {price && ` ${price}`}
+            {price && <small> {price}</small>}
           </button>
         </div>
       </div>

@@ -32,7 +32,9 @@ export function RoundView({ round, money, time = exactTime, children }: Props) {
   const rules = useMemo(() => parseRules(round.rulesJson, language), [round.rulesJson]);
   const { ending, steps } = round;
   const failedAtOnce = ending && steps[0]?.incident && !steps[0].roundOpen;
-  const payment = ending && paymentOf(failedAtOnce ? { ...ending, resolution: "refund" } : ending);
+  // A node of v0.8.0 does not say whether the casino has the win.
+  const known = ending && (ending.delivery || !round.casinoRound);
+  const payment = known && paymentOf(failedAtOnce ? { ...ending, resolution: "refund" } : ending);
   const finishedForPlayer = ending?.resolution && ending.resolution !== "refund";
   return (
     <>

@@ -8,6 +8,9 @@ export function copiesOf<T>(key: string): Partial<T>[] {
   return [stored, ifAllowed(() => history.state[name])].filter(Boolean);
 }
 
+/** Reports whether a value that was remembered before this launch would be gone. */
+export const forgetsLaunches = (): boolean => Boolean(globalThis.document) && !ifAllowed(() => localStorage);
+
 export function remember<T>(key: string, value: T): void {
   const name = `edgereel.${key}`;
   if (!globalThis.document) return; // the players of one Node.js process would share its localStorage

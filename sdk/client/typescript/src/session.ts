@@ -119,7 +119,7 @@ export class Session {
     return this.#last;
   }
 
-  /** The game's latest rounds from any device, newest first, as `recall` found them. It is undefined if that failed. */
+  /** The game's latest rounds on any device, newest first, from `recall`. It is undefined if they are not known. */
   get recentRounds(): readonly PlayerRound[] | undefined {
     return this.#recentRounds;
   }
@@ -228,7 +228,8 @@ export class Session {
     const read = await within(recallLimitMS, [signal], (soon) =>
       this.#ask("ListPlayerRounds", request, { signal: soon }),
     );
-    this.#recentRounds = read.effect === "applied" ? read.value.rounds : undefined;
+    const known = read.effect === "applied" && (read.value.rounds.length > 0 || !read.value.nextCursor);
+    this.#recentRounds = known ? read.value.rounds : undefined;
   }
 
   /** Call it after `recall`. It returns the step that ended the latest round, if there is one and it can be read soon. */
