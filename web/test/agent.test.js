@@ -140,7 +140,7 @@ test("a link opens in a new tab without signing in, and signing out ends both", 
   await page.getByRole("link", { name: "Money", exact: true }).click({ modifiers: ["ControlOrMeta"] });
   const other = await opened;
   await sees(other, "carla at demo");
-  await page.goto(new URL("/nodes.json", consoleURL).href);
+  await page.goto("about:blank");
   await button(other, "Sign out").click();
   await page.goBack();
   await signIn(page, process.env.EDGEREEL_SUPPORT_TOKEN);
