@@ -11,6 +11,8 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
+	"github.com/edgereel/edgereel/api/token"
+	"github.com/edgereel/edgereel/testkit/poll"
 )
 
 const privateReason = "a private reason"
@@ -41,8 +43,12 @@ func (c launchCluster) testBlockTerm(t *testing.T) {
 	} {
 		p, demoLaunch := c.enterIn(t, name, "EUR", "us-east"), &edgereelv1.LaunchRequest{Player: name, Currency: "EUR", Game: launchGame, Mode: "demo"}
 		spin := &edgereelv1.PlayRequest{Wallet: p.wallet, Session: c.openSession(t, p, launchGame, "k"), Step: 1, Mode: "base", StakeMinor: 100}
-		time.Sleep(time.Second) // a demo finds its player's wallet in any replica of the directory
-		demo := c.enter(t, c.operator, demoLaunch)
+		var demo player
+		poll.Until(t, "a demo that knows its player's wallet", time.Minute, func() bool { // it reads any replica of the directory
+			demo = c.enter(t, c.operator, demoLaunch)
+			claims, err := token.Peek(demo.token)
+			return err == nil && claims.Launch.OwnerWallet == p.wallet
+		})
 		_, unused := c.launch(t, c.operator, realLaunch(name, launchGame))
 		for i, block := range test.blocks {
 			block.Player, block.Key, block.Person, block.Reason = name, strings.Repeat("k", i+1), "ann", privateReason

@@ -76,7 +76,7 @@ func (s *Stored) serveTopUp(out http.ResponseWriter, r *http.Request) {
 	case repeat && earlier != t:
 		http.Error(out, "another deposit has that transaction id", http.StatusConflict)
 	case repeat:
-		fmt.Fprint(out, a.balanceMinor)
+		fmt.Fprint(out, a.balanceMinor) //nolint:gosec // it is a number
 	case a == nil:
 		http.Error(out, "the player has no account in that currency", http.StatusNotFound)
 	case t.AmountMinor < 1 || t.AmountMinor > maxBalanceMinor-a.balanceMinor:
@@ -89,7 +89,7 @@ func (s *Stored) serveTopUp(out http.ResponseWriter, r *http.Request) {
 		}
 		s.wallet.topUp(a, entry)
 		out.WriteHeader(http.StatusCreated)
-		fmt.Fprint(out, a.balanceMinor)
+		fmt.Fprint(out, a.balanceMinor) //nolint:gosec // it is a number
 	}
 }
 
