@@ -262,6 +262,8 @@ func TestEdge_HasNoMoreRightsThanItsCallers(t *testing.T) {
 				refusals[anna] = "" // it names no wallet
 			case edgereelv1connect.LobbyServiceGetRulesProcedure:
 				refusals[anna] = "invalid" // it names a module instead of a wallet
+			case edgereelv1connect.RoundLinkServiceGetLinkedRoundProcedure:
+				refusals[anna] = "invalid" // it names a round, and TestAuthorization tries another player's
 			case edgereelv1connect.LaunchServiceRenewProcedure:
 				refusals[anna] = "invalid" // only a token from a launch can be renewed
 			}
