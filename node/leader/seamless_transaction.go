@@ -65,6 +65,8 @@ func (s *Service) describeCasinoTransaction(ctx context.Context, call *Call, w w
 	if firstStepTells := id.Kind == wallet.ItemBet || id.Kind == wallet.ItemCancel; firstStepTells && bet.playedSeq != 0 {
 		fromSeq, cursor = bet.playedSeq, ""
 	}
+	// The outbox must now be no older than the wallet, or a win that was made meanwhile would pass for acknowledged.
+	s.cfg.Group.View(func(sh *wallet.Shard) { search.outbox, _ = sh.Outbox(w) })
 	err = search.inJournal(res, fromSeq, cursor)
 	if journal.IsPruned(err) {
 		res.State, res.Meaning = stateUnknown, "The operations that are kept do not have it, but older ones were deleted after the retention term. It may have been applied."
