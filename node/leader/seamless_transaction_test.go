@@ -191,3 +191,25 @@ func TestLookUpTransaction_FindsTheBetOfAnOpenRoundUntilItIsPruned(t *testing.T)
 		p.lookUp(t, round+"-bet", "", "UNKNOWN", "deleted")
 	})
 }
+
+func TestLookUpTransaction_SeesTheWinOfARoundThatEndsMeanwhile(t *testing.T) {
+	withCasino(t, func(t *testing.T, c *casinoBench) {
+		p := c.player(t, casinoFundsMinor)
+		session := served[*edgereelv1.OpenSessionResponse](t, &p.bench, &edgereelv1.OpenSessionRequest{Wallet: p.wallet.String(), Game: "comet-spins", Key: "k", ClientSeed: "luck"}).GetSession().GetSession()
+		played := served[*edgereelv1.PlayResponse](t, &p.bench, &edgereelv1.PlayRequest{Wallet: p.wallet.String(), Session: session, Step: 1, Mode: "buy", StakeMinor: 10})
+		round := played.GetCasinoRound()
+		c.on(func(w http.ResponseWriter, _ *http.Request, _ string) bool {
+			w.WriteHeader(http.StatusBadGateway)
+			return true
+		})
+		finish := func() error {
+			for step := uint64(2); played.GetRoundOpen(); step++ {
+				played = served[*edgereelv1.PlayResponse](t, &p.bench, &edgereelv1.PlayRequest{Wallet: p.wallet.String(), Session: session, Step: step, Action: 1})
+			}
+			return nil
+		}
+		support := *p // the round ends between the lookup's reads of the outbox and of the wallet
+		support.restart(func(cfg *leader.Config) { cfg.Group = &interrupted{Shard: p.Shard, by: finish} })
+		support.lookUp(t, round+"-win", "", "APPLIED", "has not acknowledged")
+	})
+}
