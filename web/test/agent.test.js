@@ -134,6 +134,21 @@ test("a player without a wallet is excluded until a date", async (t) => {
   assert.match(String(await cells(page, "Blocks")), /^self-exclusion,.*after 2099-03-01 00:00:00,Ticket <7>/);
 });
 
+test("a new tab gets the token that was used last", async (t) => {
+  const carla = await consoleAs(t, "SUPPORT");
+  const pat = await carla.context().newPage();
+  await pat.addInitScript(() => sessionStorage.getItem("console") ?? sessionStorage.setItem("console", ""));
+  await pat.goto(carla.url());
+  await signIn(pat, process.env.EDGEREEL_PROMOTIONS_TOKEN);
+  for (const [name, page] of Object.entries({ carla, pat })) {
+    const opened = page.context().waitForEvent("page");
+    await page.getByRole("link", { name: "Money", exact: true }).click({ modifiers: ["ControlOrMeta"] });
+    const other = await opened;
+    await sees(other, `${name} at demo`);
+    await other.close();
+  }
+});
+
 test("a link opens in a new tab without signing in, and signing out ends both", async (t) => {
   const page = await consoleAs(t, "SUPPORT");
   const opened = page.context().waitForEvent("page");

@@ -49,6 +49,9 @@ test("a player's visit to the example casino", async (t) => {
   await button(page, "Set limit").click();
   await sees(page, "Your limit is €20.00");
   await enter("Play Comet Spins");
+  // The browser denies storage to another site's frame, so each launch starts at the lowest stake.
+  assert.equal(await game.getByLabel("Stake").inputValue(), "20");
+  await game.getByLabel("Stake").selectOption("40");
   await button(game, "Buy bonus €30.00").click();
   await button(game, "Pay €30.00").click();
   await sees(game, "This bet could take you over your loss limit.");

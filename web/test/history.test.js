@@ -63,6 +63,15 @@ test("a full vault looks the same in History, behind a link and in the console",
   assert.deepEqual(await figures(office), seen);
   assert.deepEqual((await Promise.all(facts.map((name) => fact(office, name)))).map(inEuros), want);
   await sees(office, `Player ${customer.player}`);
+
+  // A node that is still loading the game sends no actions.
+  const json = { ...(await operate("RoundLinkService/GetLinkedRound", { round })), actions: [] };
+  await office.route("**/GetLinkedRound", (route) => route.fulfill({ json }));
+  await office.reload();
+  await sees(office, "The choices in this round cannot be shown yet");
+  assert.doesNotMatch((await figures(office)).join(), /Choice/);
+  await office.unrouteAll();
+  await sees(office, "Choice: Steady");
 });
 
 test("a demo's round opens too, with the screens and multipliers that were shown", async (t) => {

@@ -40,6 +40,9 @@ test("the end of free rounds is announced after a reload, also on another device
   const paidBeforeMinor = await paid(customer);
   await button(page, "Play now").click();
   await showsOnce(page, "You have 2 free rounds");
+  await button(page, "Autoplay").click();
+  await sees(page.getByRole("dialog"), "Your casino pays the stake of €2.00");
+  await button(page, "Cancel").click();
   await spin(page);
   await (await holdStep(page, () => button(page, "Free round").click())).play();
   await reload(page);
@@ -66,21 +69,53 @@ test("a further grant ends a postponement, and a total is not repeated", async (
   await showsOnce(page, "Your free rounds are over");
 });
 
-test("a round that was finished for the player is announced after a new launch", async (t) => {
-  const customer = await newCustomer();
-  const page = await open(t, await customer.launch("comet-spins"));
-  await buy(page);
-  await page.goto("about:blank");
-  const { wallet, player } = customer;
+async function finishForPlayer({ wallet, player }) {
   const [{ session, openRound }] = (await operate("GetWallet", { wallet })).wallet.sessions;
   const staff = { player, person: "ann", reason: "a test" };
   await operate("BlockPlayer", { ...staff, key: "block" });
   const request = { wallet, session, round: openRound.round, resolution: "RESOLUTION_PLAY_ON", reason: "a test" };
   for (const approver of ["ann", "ben"]) await operate("ResolveRound", { ...request, approver });
   await operate("UnblockPlayer", { ...staff, key: "unblock" });
+}
+
+test("a round that was finished for the player is announced after a new launch", async (t) => {
+  const customer = await newCustomer();
+  const page = await open(t, await customer.launch("comet-spins"));
+  await buy(page);
+  await page.goto("about:blank");
+  await finishForPlayer(customer);
   await page.goto(await customer.launch("comet-spins"));
   await showsOnce(page, `finished for you while you were away. It paid ${euros(await paid(customer))}`);
   await sees(page, RegExp(`Last round: .*${euros(await paid(customer))}`));
+});
+
+test("another window's unconfirmed notice does not hide a later one", async (t) => {
+  const customer = await newCustomer();
+  const page = await open(t, await customer.launch("comet-spins"));
+  await spin(page);
+  while (await page.getByLabel("Stake").isDisabled()) await spin(page);
+  await buy(page);
+  const key = `edgereel.seen.${customer.wallet}.comet-spins`;
+  await page.evaluate(
+    (mark) => localStorage.setItem(...mark),
+    [key, JSON.stringify({ missed: `${customer.wallet}-1` })],
+  );
+  await page.goto("about:blank");
+  await finishForPlayer(customer);
+  await page.goto(await customer.launch("comet-spins"));
+  await showsOnce(page, "finished for you while you were away");
+});
+
+test("a bonus of unknown cost is not called a win after a reload", async (t) => {
+  const customer = await newCustomer();
+  const page = await open(t, await customer.launch("comet-spins"));
+  await buy(page);
+  while (await page.getByLabel("Stake").isDisabled()) await spin(page);
+  const paidMinor = await paid(customer);
+  const play = await customer.openSession("lantern-ways");
+  for (let n = 0; n < 201; n++) await play();
+  await reload(page);
+  await sees(page, `Last round: ${paidMinor ? euros(paidMinor) : "No win"}`);
 });
 
 test("a reality check is due once, whatever is reloaded, and names no loss of nothing", async (t) => {

@@ -70,7 +70,11 @@ test("an administrator takes a release live and back", async (t) => {
     await route.abort();
   };
   await page.route("**/MoveRelease", lose, { times: 1 });
+  const late = await consoleAs(t, "BEN", pushed);
+  await review(late, "Roll back", { ...ben, Reason: "stop the canary" });
   await decide(page, "Promote", ben, "zinc-mine 1.1.0 is live.");
+  await button(late, "Confirm").click();
+  await sees(late, "Not applied: the release has changed to live since this form opened.");
   await shows(page, "live", ["Roll back", "Retire"]);
   await decide(page, "Roll back", ben, "zinc-mine 1.1.0 is rolled back.");
   await shows(page, "rolled back", ["Approve"]);

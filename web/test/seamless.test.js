@@ -138,6 +138,9 @@ test("every view says that a win hangs, is refused or was settled, and finds a c
   await go(lee, "Open the wallet");
   await rows(lee, "Ledger entries").first().getByText("settled").waitFor();
   await rows(lee, "Rounds").first().getByText("win settled").waitFor();
+  await lee.route("**/GetStatement", (route) => route.abort());
+  await rows(lee, "Rounds").first().getByText("closed; open it to see the payment").waitFor();
+  await lee.unrouteAll();
 
   const { balanceMinor } = await casino("fay", { fault: "books-and-hangs" });
   await spin(game);

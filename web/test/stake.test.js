@@ -27,10 +27,14 @@ async function open(t, url, prepare = () => {}, options = {}) {
 test("after many rounds of another game, the stake does not rise and History has the round", async (t) => {
   await offer(t);
   const customer = await newCustomer();
-  await (await customer.openSession("harbor-lines"))({ stakeMinor: 20 });
+  const playElsewhere = await customer.openSession("harbor-lines");
+  const page = await open(t, await customer.launch("harbor-lines"));
+  await stake(page).selectOption("200");
+  await page.goto("about:blank");
+  await playElsewhere({ stakeMinor: 20 });
   const play = await customer.openSession("lantern-ways");
   for (let n = 0; n < 1050; n++) await play();
-  const page = await open(t, await customer.launch("harbor-lines"));
+  await page.goto(await customer.launch("harbor-lines")).then(() => loaded(page));
   assert.equal(await stake(page).inputValue(), "10");
   await button(page, "History").click();
   await button(page, "Show round 1").waitFor();
@@ -51,6 +55,17 @@ test("the stake outlasts a reload, the Deposit link and a change of device", asy
   await spin(page);
 
   assert.equal(await stake(await open(t, await launch())).inputValue(), "20", "another device");
+  const fillStorage = (page) =>
+    page.addInitScript(() => {
+      for (let size = 1 << 22, n = 0; size >= 1; n++) {
+        try {
+          localStorage.setItem(n, "x".repeat(size));
+        } catch {
+          size >>= 1;
+        }
+      }
+    });
+  assert.equal(await stake(await open(t, await launch(), fillStorage)).inputValue(), "10", "a full storage");
   const bare = await open(t, await launch(), denyStorage);
   assert.equal(await stake(bare).inputValue(), "10", "a new launch without storage");
   await stake(bare).selectOption("100");

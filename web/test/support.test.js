@@ -181,6 +181,10 @@ test("a wallet's rounds are filtered and paged by links, and its statement is ex
   await button(page, "Look up").click();
   assert.equal(await fact(page, "Round"), `${wallet}-1`);
   await page.goBack();
+  await page.getByLabel("Round number or transaction id").fill("1");
+  await button(page, "Look up as a transaction").click();
+  await page.waitForURL(/transaction=1\b/);
+  await page.goBack();
 
   const saved = async () => {
     const [file] = await Promise.all([page.waitForEvent("download"), button(page, "Download the statement").click()]);

@@ -4,6 +4,8 @@ import { mock, test } from "node:test";
 import { buildSync } from "esbuild";
 import { load } from "./load.js";
 
+globalThis.location = { origin: "https://console.test" };
+
 const euro = { currency: "EUR", exponent: 2 };
 
 test("draws are those of the published vectors", async () => {
@@ -322,6 +324,33 @@ test("a node's explanation is preferred to the silence of the others", async () 
   );
   assert.equal(await failure({ b: "not_applied_retryable: overloaded: it is busy" }), "it is busy");
   assert.equal(await failure({}), "This browser cannot reach any node.");
+});
+
+test("the node that served the console is asked first, until it is silent", async (t) => {
+  const { Api } = await load("console/api");
+  const nodes = ["https://other.test", location.origin].map((url) => ({ name: url, url }));
+  let down;
+  const fetch = t.mock.method(globalThis, "fetch", async (url) => {
+    const { origin } = new URL(url);
+    return origin === down ? Response.error() : Response.json({ origin });
+  });
+  const api = new Api({ nodes }, "");
+  const ask = async () => (await api.any("RoundLinkService/GetLinkedRound", {})).origin;
+  assert.equal(await ask(), location.origin);
+  down = location.origin;
+  assert.deepEqual([await ask(), await ask()], ["https://other.test", "https://other.test"]);
+  assert.equal(fetch.mock.callCount(), 4);
+});
+
+test("a move says when it takes the game from brands that pin the release", async () => {
+  const { movesOf } = await load("console/release-moves");
+  const warned = (release) =>
+    movesOf(release, [{ version: "1.0.0", replaced: true }], false)
+      .moves.filter(({ effect }) => effect.includes("gets no new rounds"))
+      .map(({ label }) => label);
+  assert.deepEqual(warned({ state: "live" }), ["Roll back"]);
+  assert.deepEqual(warned({ state: "retired", replaced: true, pinned: true }), ["Retire"]);
+  assert.deepEqual(warned({ state: "retired", replaced: true }), []);
 });
 
 test("figures go while the next answer hangs", async (t) => {

@@ -124,13 +124,19 @@ export class Api {
     throw effect === "not_applied" ? new Refusal(text, code, answer.details?.[0]?.debug?.hint) : new Outage(text, code);
   }
 
+  /** The node that served the page comes first. It is probably the nearest, and it runs the page's release. */
+  #rank(node: Node): number {
+    if (this.#silent.has(node)) return 2;
+    return node.url === location.origin ? 0 : 1;
+  }
+
   /** Tries the nodes in turn until one returns a result or a Refusal. */
   async any<P extends Name>(procedure: P, request: Partial<Procedures[P][0]>): Promise<Procedures[P][1]> {
     // A node waits up to 10 s for the analytics service, and almost as long for the registry.
     const limitMS = /^ReportService|MoveRelease$|AdjustJackpot$/.test(procedure) ? 12_000 : 6000;
     const beganMS = performance.now();
     const failures: [Node, unknown][] = [];
-    for (const node of this.site.nodes.toSorted((a, b) => Number(this.#silent.has(a)) - Number(this.#silent.has(b)))) {
+    for (const node of this.site.nodes.toSorted((a, b) => this.#rank(a) - this.#rank(b))) {
       try {
         return await this.at(node, procedure, request, limitMS);
       } catch (error) {

@@ -6,13 +6,24 @@ import { type Move, movesOf } from "./release-moves";
 import { stateName } from "./release-state";
 import type { MoveReleaseRequest, Release } from "./schema";
 
-/** Sends a move. A move has no idempotency key, so after a failure the release shows whether an attempt was applied. */
+const lastStepOf = ({ history }: Release) => JSON.stringify(history.at(-1));
+
+/**
+ * Sends a move, unless the release has moved since the form opened, because the same request could then have another
+ * effect. A move has no idempotency key, so after a failure the release shows whether an attempt was applied.
+ */
 async function send(api: Api, before: Release, request: Partial<MoveReleaseRequest>): Promise<void> {
+  const asked = { game: before.game, version: before.version };
+  const read = async () => (await api.any("StudioService/GetRelease", asked).catch(() => undefined))?.release;
   try {
+    const now = await read();
+    if (now && lastStepOf(now) !== lastStepOf(before)) {
+      const change = `the release has changed to ${stateName(now.state, now.canaryShareX10000)} since this form opened`;
+      throw new Refusal(change, "changed", "Close the form, and decide again.");
+    }
     await api.any("StudioService/MoveRelease", request);
   } catch (error) {
-    const { game, version } = before;
-    const now = (await api.any("StudioService/GetRelease", { game, version }).catch(() => undefined))?.release;
+    const now = await read();
     const applied = request.clearAlarm
       ? now?.alarms.every(({ mode }) => mode !== request.clearAlarm)
       : now?.history

@@ -55,7 +55,7 @@ export function Login({ site, notice, takePosted, onToken }: Props) {
       <p class="quiet">
         Open the console from your brand's own sign-in page, or create a token with{" "}
         <code>edgereel cluster issue-token</code>. Its roles determine what you can see. The token is stored only in
-        this tab.
+        this tab and in those that you open from it.
       </p>
       <form class="row" onSubmit={submit}>
         <label>

@@ -51,6 +51,7 @@ export function movesOf(release: Release, versions: Release[], pushed: boolean) 
     { to: "live" },
     inCanary,
   );
+  const ifPinned = "A brand that pins this version gets no new rounds of the game until it changes the pin.";
   // A node of v0.8.0 does not report `replaced`, and then the registry decides.
   const alone = is("live") && !revises && others.every((other) => other.replaced === false);
   offer(
@@ -58,7 +59,7 @@ export function movesOf(release: Release, versions: Release[], pushed: boolean) 
     "Roll back",
     revises
       ? "Players get the previous front end and rules."
-      : `${is("live") ? "The previous version becomes live again" : "The canary stops"}. Open rounds can still be finished.`,
+      : `${is("live") ? `The previous version becomes live again. ${ifPinned}` : "The canary stops."} Open rounds can still be finished.`,
     { to: "rolled_back" },
     alone && "There is no earlier version to roll back to.",
   );
@@ -67,7 +68,7 @@ export function movesOf(release: Release, versions: Release[], pushed: boolean) 
     "Retire",
     is("live")
       ? "The game then accepts no new rounds. Open rounds can still be finished."
-      : "No rollback restores it, and no catalogue can pin it.",
+      : `No rollback restores it. ${release.pinned ? ifPinned : "No catalogue can pin it."}`,
     { to: "retired" },
     is("live") && inCanary,
   );

@@ -8,7 +8,7 @@ import { amount, count, moment, money } from "../common/format";
 import { Table } from "../common/parts";
 import { usePoll } from "../common/poll";
 import { isUndelivered } from "../round/money";
-import { RoundView } from "../round/view";
+import { lacksChoices, RoundView } from "../round/view";
 import { actedBy } from "./actor";
 import type { Api } from "./api";
 import { Desk, OpenForm } from "./desk";
@@ -31,6 +31,8 @@ async function readRecord(api: Api, round: string): Promise<RoundRecord> {
   if (read.effect !== "applied") throw new Error(read.message);
   return read.value;
 }
+
+const isFinal = (round: RoundRecord) => round.ending && !isUndelivered(round.ending.delivery) && !lacksChoices(round);
 
 /** Chooses the part of the wallet's statement in which to look for a round. */
 function searchRange(entry: number, round: RoundRecord | undefined) {
@@ -119,7 +121,7 @@ export function Round(props: Props) {
   const [wallet = ""] = id.split("-");
   const polled = usePoll<RoundRecord>(
     id,
-    (_, round) => (round?.ending && !isUndelivered(round.ending.delivery) ? 600_000 : 3000),
+    (_, round) => (round && isFinal(round) ? 600_000 : 3000),
     () => readRecord(api, id),
   );
   const round = polled.value;

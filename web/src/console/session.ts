@@ -8,8 +8,15 @@ const idleMinutes = 15;
 const idleNotice = `You were signed out after ${idleMinutes} minutes without activity.`;
 const inputs = ["pointerdown", "pointermove", "keydown", "wheel"];
 
+/** Identifies a token in the storage that all tabs share. */
+const markOf = (token: string) => token.slice(-12);
+
 // Timers stop while a computer sleeps or a tab is closed, so the time of the last input is stored.
-const noteInput = () => sessionStorage.setItem("console-input", String(Date.now()));
+function noteInput(): void {
+  sessionStorage.setItem("console-input", String(Date.now()));
+  localStorage.setItem("console-used", markOf(sessionStorage.getItem("console") ?? ""));
+}
+
 const idleMS = () => Date.now() - Number(sessionStorage.getItem("console-input"));
 const isIdle = () => idleMS() >= idleMinutes * 60_000;
 
@@ -17,14 +24,16 @@ const isIdle = () => idleMS() >= idleMinutes * 60_000;
 const shareMS = 30_000;
 const answerMS = 3000;
 
-/** Signs a new tab in with the token of the tab that opened it. */
+/** Signs a new tab in with the token that was used last. Other tabs may be signed in for another brand. */
 function useOtherTabs(keep: (token: string) => void): void {
   useLayoutEffect(() => {
     const channel = new BroadcastChannel("console");
     const stored = () => sessionStorage.getItem("console");
     const answerByMS = stored() === null ? performance.now() + answerMS : 0;
     channel.onmessage = ({ data: token }: MessageEvent<string>) => {
-      if (!token && stored() && idleMS() < shareMS) channel.postMessage(stored());
+      const own = stored();
+      const usedLast = own && markOf(own) === localStorage.getItem("console-used");
+      if (!token && usedLast && idleMS() < shareMS) channel.postMessage(own);
       if (token && stored() === null && performance.now() < answerByMS) keep(token);
     };
     if (answerByMS) channel.postMessage("");
@@ -33,7 +42,6 @@ function useOtherTabs(keep: (token: string) => void): void {
 }
 
 // All tabs see the end of the last token that was signed out, even one that the Back button restores later.
-const markOf = (token: string) => token.slice(-12);
 const wasSignedOut = (token: string) => localStorage.getItem("console-ended") === markOf(token);
 
 /** Removes and returns the token that a brand's sign-in page has posted, if any. It ends an earlier session. */

@@ -10,7 +10,7 @@ export function periodOf({ from, to }: Route["query"]) {
 
 const follow = (link: (fields: Route["query"]) => string) => (event: SubmitEvent) => {
   event.preventDefault();
-  const data = new FormData(event.target as HTMLFormElement);
+  const data = new FormData(event.target as HTMLFormElement, event.submitter);
   location.hash = link(Object.fromEntries([...data].map(([name, value]) => [name, String(value).trim()])));
 };
 
@@ -39,9 +39,10 @@ export function WalletFilter({ query }: { query: Route["query"] }) {
 
 /** Finds the number that a player reads in their history, or an id that only this wallet's ledger entries know. */
 export function WalletLookup({ wallet, player }: { wallet: string; player: string }) {
-  const link = ({ text = "" }) => {
+  const link = ({ text = "", kind = "" }) => {
     const [, owner = wallet, number] = /^(?:([0-9a-f]{32})-)?([1-9]\d*)$/.exec(text.toLowerCase()) ?? [];
-    return number ? roundLink(`${owner}-${number}`) : walletLink(wallet, { player, transaction: text });
+    const isRound = number && kind !== "transaction";
+    return isRound ? roundLink(`${owner}-${number}`) : walletLink(wallet, { player, transaction: text });
   };
   return (
     <form class="row filters" aria-label="Look up in this wallet" onSubmit={follow(link)}>
@@ -49,6 +50,9 @@ export function WalletLookup({ wallet, player }: { wallet: string; player: strin
         Round number or transaction id <input name="text" autocomplete="off" required />
       </label>
       <button type="submit">Look up</button>
+      <button type="submit" name="kind" value="transaction">
+        Look up as a transaction
+      </button>
     </form>
   );
 }

@@ -30,14 +30,19 @@ function Rounds({ api, query }: Props) {
   const brand = usePoll(newest, 60_000, async () =>
     newest ? (await api.any("BrandService/GetBrand", { operator: newest })).brand : undefined,
   );
-  // The reports do not know about the outbox. A win that is waiting stops play, so it is among the newest entries.
-  const seamless = Boolean(brand.value?.seamless) && api.can("read-players");
-  const entries = usePoll(String(seamless), 5000, async () =>
-    seamless ? (await api.any("OperatorService/GetStatement", { wallet: query.id, newestFirst: true })).lines : [],
-  );
+  // The reports do not know about the outbox, so the ledger entries up to the end of the listed rounds tell.
+  const seamless = Boolean(brand.value?.seamless);
+  const lastEndMS = Math.max(0, ...(polled.value?.rounds ?? []).map(({ closedAtMs }) => Number(closedAtMs)));
+  const readsEntries = seamless && lastEndMS > 0 && api.can("read-players");
+  const entries = usePoll(String(readsEntries && lastEndMS), 5000, async () => {
+    const upToEnd = { wallet: query.id, toMs: String(lastEndMS + 1), newestFirst: true, limit: 500 };
+    return readsEntries ? (await api.any("OperatorService/GetStatement", upToEnd)).lines : [];
+  });
   const statusWithDelivery = (round: ReportedRound) => {
+    if (!seamless || !Number(round.closedAtMs)) return statusOf(round);
     const line = entries.value?.find((entry) => entry.round === round.round && entry.delivery);
-    const unpaid = line && (isUndelivered(line.delivery) || line.delivery === "settled");
+    if (!line) return `${statusOf(round)}; open it to see the payment`;
+    const unpaid = isUndelivered(line.delivery) || line.delivery === "settled";
     return unpaid ? <State tone={toneOfDelivery(line.delivery)}>win {line.delivery}</State> : statusOf(round);
   };
   if (!polled.value) return <Missing from={polled} what="The list of rounds is not available" />;

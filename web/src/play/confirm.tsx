@@ -55,10 +55,11 @@ export function PurchaseDialog({ money, purchase, mode, answer }: PurchaseProps)
 interface AutoplayProps {
   money: PlayState["money"];
   stakeMinor: bigint;
+  free: boolean;
   answer: (limits?: AutoplayLimits) => void;
 }
 
-export function AutoplayDialog({ money, stakeMinor, answer }: AutoplayProps) {
+export function AutoplayDialog({ money, stakeMinor, free, answer }: AutoplayProps) {
   const [rounds, setRounds] = useState(10);
   const [stakes, setStakes] = useState(10n);
   const start = () => answer({ rounds, lossLimitMinor: stakes * stakeMinor });
@@ -88,7 +89,7 @@ export function AutoplayDialog({ money, stakeMinor, answer }: AutoplayProps) {
           ))}
         </select>
       </label>
-      <p class="quiet">{t("autoplayTerms", { stake: money(stakeMinor) })}</p>
+      <p class="quiet">{t(free ? "freeStake" : "autoplayTerms", { stake: money(stakeMinor) })}</p>
     </Dialog>
   );
 }

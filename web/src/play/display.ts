@@ -1,5 +1,5 @@
 import type { Game, PlayResponse, Session } from "@edgereel/client";
-import { type Amount, amountOf, exactCostOf } from "@edgereel/client/page";
+import { type Amount, amountOf, exactCostOf, roundWinOf } from "@edgereel/client/page";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { type Presentation, readRound } from "../screen/presentation";
 import type { Reels } from "../screen/reels";
@@ -41,9 +41,10 @@ export function useDisplay(state: PlayState, game: Game, session: Session) {
     const prompt = matchMedia("(pointer: coarse)").matches ? "promptTouch" : "prompt";
     if (!state.previous) return { steps: [], won: false, text: t(prompt) };
     const { played, costMinor, sessionID } = state.previous;
-    const last = displayOf([played], played, costMinor);
+    const last = displayOf([played], played, costMinor ?? 0n);
+    const result = last.won && costMinor === undefined ? state.money(roundWinOf(played)) : last.text;
     // The round may be weeks old, so it is not celebrated.
-    return { ...last, sessionID, won: false, text: t("lastRound", { result: last.text }) };
+    return { ...last, sessionID, won: false, text: t("lastRound", { result }) };
   };
   const [display, setDisplay] = useState(() => resumed() ?? idle());
 

@@ -120,5 +120,5 @@ function resultOf({ money, finished, current }: PlayState): string {
   const win = money(round.paidMinor);
   if (round.resolution === "refund") return t("finishedRefund", { win });
   if (round.resolution) return t("finishedForYou", { win });
-  return t(current?.seen.marks.missed ? "finishedElsewhere" : "finishedPaid", { win });
+  return t(current?.seen.marks.missed === round.round ? "finishedElsewhere" : "finishedPaid", { win });
 }

@@ -30,7 +30,7 @@ export function Rounds({ state, game, session }: { state: PlayState; game: Game;
     string,
     Pick<Round, "timeMS" | "costMinor" | "winMinor" | "jackpot"> & { note?: string; own?: Round }
   >();
-  for (const past of [...history.rounds, ...state.finishedElsewhere.filter((round) => round.game === game.id)]) {
+  for (const past of [...state.finishedElsewhere.filter((round) => round.game === game.id), ...history.rounds]) {
     listed.set(past.round, {
       timeMS: past.timeMs,
       costMinor: past.costMinor,

@@ -248,6 +248,7 @@ export function Slot(props: Props) {
         <AutoplayDialog
           money={money}
           stakeMinor={price ? costOf(game, wager) : wager.stakeMinor}
+          free={Boolean(wager.grantId)}
           answer={startAutoplay}
         />
       )}

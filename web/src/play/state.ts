@@ -89,7 +89,7 @@ export class PlayState {
   /** Set until the player has seen that a round ended without this page, or that its jackpot was paid. */
   finished: { result?: Ending | undefined } | undefined;
   /** The step that ended the game's latest round, if this page did not play it. */
-  previous: { played: PlayResponse; costMinor: Amount; sessionID: string | undefined } | undefined;
+  previous: { played: PlayResponse; costMinor: Amount | undefined; sessionID: string | undefined } | undefined;
   finishedElsewhere: (PlayerRound & { game: string })[] = [];
   /** The game on the screen. */
   current: { game: Game; session: Session; seen: Seen } | undefined;
@@ -263,14 +263,14 @@ export class PlayState {
     if (!current || current !== this.current) return;
     const { game, session, seen } = current;
     const [latest] = session.recentRounds ?? [];
-    const costMinor = latest?.costMinor ?? played?.costMinor ?? 0n;
+    const costMinor = latest?.costMinor ?? (played?.costMinor || undefined); // a bonus's last step costs nothing
     this.previous = played && { played, costMinor, sessionID: latest?.session || session.id };
     const missed = session.recentRounds?.find(({ round }) => round === seen.marks.missed);
     if (missed) this.finishedElsewhere.push({ ...missed, game: game.id });
     const ending = latest ?? (played && { ...played, paidMinor: played.roundWinMinor, resolution: "", delivery: "" });
     const unusual =
       !session.openRound && (ending?.jackpot || ending?.resolution) && ending.round !== seen.marks.announced;
-    if (missed || unusual) this.finished = { result: missed ?? ending };
+    if (missed || unusual) this.finished = { result: unusual ? ending : missed };
   }
 
   #fail(failure: Failure, costMinor: Amount = 0n): void {

@@ -27,6 +27,9 @@ interface Props {
 const exactTime = (timeMS: bigint) =>
   new Date(Number(timeMS)).toLocaleString(language, { dateStyle: "medium", timeStyle: "long" });
 
+/** Reports whether the node could not name the round's actions, because it had not loaded the game yet. */
+export const lacksChoices = ({ steps, actions }: RoundRecord) => steps.length > 1 && actions.length === 0;
+
 export function RoundView({ round, money, time = exactTime, children }: Props) {
   const [count, setCount] = useState(stepsPerPage);
   const rules = useMemo(() => parseRules(round.rulesJson, language), [round.rulesJson]);
@@ -53,6 +56,7 @@ export function RoundView({ round, money, time = exactTime, children }: Props) {
         }}
       />
       {finishedForPlayer && <p>{t("finishedWithout")}</p>}
+      {lacksChoices(round) && <p>{t("choicesMissing")}</p>}
       {children}
       <div class="screens">
         {steps.slice(0, count).map((_, index) => (
@@ -97,7 +101,7 @@ function Step({ round, money, rules, index }: Props & { rules: Rules | undefined
     describePrize(step.jackpot, money, ({ tier }) => step.tierName || tier),
     step.withoutPlayer && t("playedWithout"),
   ];
-  const chosen = choiceOf(round, index, rules);
+  const chosen = !lacksChoices(round) && choiceOf(round, index, rules);
   const count = Math.max(1, shown.screens.length);
   return Array.from({ length: count }, (_, n) => {
     const view = { shown: { ...shown, screens: shown.screens.slice(n, n + 1) }, won, money, names: rules?.symbols };

@@ -5,11 +5,21 @@
 export function copiesOf<T>(key: string): Partial<T>[] {
   const name = `edgereel.${key}`;
   const stored = globalThis.document && ifAllowed(() => JSON.parse(localStorage.getItem(name) ?? ""));
-  return [stored, ifAllowed(() => history.state[name])].filter(Boolean);
+  return [stored, frameCopyOf(key)].filter(Boolean);
 }
 
-/** Reports whether a value that was remembered before this launch would be gone. */
-export const forgetsLaunches = (): boolean => Boolean(globalThis.document) && !ifAllowed(() => localStorage);
+/** Returns the copy in the history entry, which exists only after a reload. */
+export const frameCopyOf = (key: string) => ifAllowed(() => history.state[`edgereel.${key}`]);
+
+/** Reports whether a value that was remembered before this launch could be gone, because storage is denied or full. */
+export function forgetsLaunches(): boolean {
+  const canWrite = () => {
+    localStorage.setItem("edgereel.probe", " ".repeat(256));
+    localStorage.removeItem("edgereel.probe");
+    return true;
+  };
+  return Boolean(globalThis.document) && !ifAllowed(canWrite);
+}
 
 export function remember<T>(key: string, value: T): void {
   const name = `edgereel.${key}`;

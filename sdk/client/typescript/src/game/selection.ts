@@ -1,4 +1,4 @@
-import { copiesOf, forgetsLaunches, remember } from "../memory.js";
+import { copiesOf, forgetsLaunches, frameCopyOf, remember } from "../memory.js";
 import { modesAt, stakesOf } from "../page/bets.js";
 import type { Game } from "../schema.js";
 import type { Session } from "../session.js";
@@ -43,8 +43,9 @@ export class Selection {
     // The default is only for a player who is known to be new to the game.
     const { defaultMinor, levelsMinor } = stakesOf(game, rules);
     const fallbackMinor = recentRounds?.length === 0 ? defaultMinor : (levelsMinor[0] ?? 0n);
-    // The player may have chosen a lower stake than they played, and then left to deposit.
-    if (kept.length === 0 && forgetsLaunches()) stakes.push(levelsMinor[0] ?? 0n);
+    // Before a new launch, the player may have lowered the stake on another device, or here without a trace.
+    const roundsUnknown = !paid && !recentRounds;
+    if (!frameCopyOf(this.#key) && (roundsUnknown || forgetsLaunches())) stakes.push(levelsMinor[0] ?? 0n);
     const mode = kept.every((copy) => copy.mode === kept[0]?.mode) ? (kept[0]?.mode ?? "") : "";
     this.#after = unplayed ? latest : 0;
     this.#keep({ mode, stakeMinor: stakes.reduce(lower, stakes[0] ?? fallbackMinor) });
