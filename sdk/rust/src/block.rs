@@ -42,8 +42,13 @@ impl Default for Block {
 /// Implements edgereel_manifest. Writes the manifest and returns its length.
 pub fn manifest<G: Game>(block: &mut Block) -> i32 {
     let (_, output) = block.halves();
-    let n = G::MANIFEST.len().min(output.len());
-    output[..n].copy_from_slice(&G::MANIFEST.as_bytes()[..n]);
+    // `edgereel studio` sets this variable when it builds a variant.
+    let text = match option_env!("EDGEREEL_MANIFEST") {
+        Some(variant) if !variant.is_empty() => variant,
+        _ => G::MANIFEST,
+    };
+    let n = text.len().min(output.len());
+    output[..n].copy_from_slice(&text.as_bytes()[..n]);
     n as i32
 }
 

@@ -55,6 +55,9 @@ pub const MAX_STATE: usize = 4096;
 /// Most bytes of presentation the ABI allows.
 pub const MAX_PRESENTATION: usize = 16384;
 
+/// Whether steps write their presentation. Only the native build of `edgereel studio tune` omits it.
+pub(crate) const SHOWS: bool = cfg!(target_arch = "wasm32") || option_env!("EDGEREEL_TUNING").is_none();
+
 /// One game module.
 pub trait Game {
     /// The manifest, JSON; see docs/reference/abi.md.
@@ -120,10 +123,18 @@ pub trait Draws {
             *b = self.draw(*b);
         }
     }
+
+    /// Lets `edgereel studio tune` choose the entry of a [`slot::Tunable`], of whose weights the
+    /// first `changing` may change.
+    #[doc(hidden)]
+    #[inline(always)]
+    fn tuned_entry(&mut self, _name: &'static str, _weights: &[u32], _changing: usize) -> Option<usize> {
+        None
+    }
 }
 
 /// Defines the exports, the I/O block and a trapping panic handler for a [`Game`].
-/// Use it once, at the top level of the crate. It does nothing unless the target
+/// Use it once, at the top level of the crate. It exports nothing unless the target
 /// is wasm32, so that native tests can use the game directly.
 #[macro_export]
 macro_rules! export_game {
@@ -139,6 +150,15 @@ macro_rules! export_game {
         );
     };
     (@minor $minor:literal, $game:ty, $($advise:item)?) => {
+        /// Plays a step for `edgereel studio tune`.
+        #[cfg(not(target_arch = "wasm32"))]
+        #[doc(hidden)]
+        #[allow(dead_code)]
+        #[inline(always)]
+        pub fn play_natively<D: $crate::Draws>(block: &mut $crate::Block, length: i32, draws: &mut D) -> i32 {
+            $crate::play::<$game, D>(block, length, draws)
+        }
+
         #[cfg(target_arch = "wasm32")]
         const _: () = {
             fn block() -> &'static mut $crate::Block {

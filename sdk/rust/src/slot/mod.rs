@@ -9,14 +9,17 @@
 //! Pays are in the units of the manifest's `unit_stake`, so at a unit stake of 100, a pay of 250 is 2.5 times the bet.
 //! The exact rules are in docs/reference/slot-kit.md.
 
+mod lines;
 mod paytable;
 mod round;
 mod screen;
 mod spin;
+mod weights;
 mod wins;
 
 pub use paytable::{by_count, Paytable, Role, Symbol};
 pub use round::{Limits, Round};
-pub use screen::{weighted, Cells, Reels, Screen};
+pub use screen::{Cells, Reels, Screen};
 pub use spin::Spin;
+pub use weights::{weighted, Tunable, Weights};
 pub use wins::{Kind, Win};

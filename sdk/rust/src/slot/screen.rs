@@ -1,6 +1,6 @@
 //! The screen, and the ways to fill it.
 
-use super::Symbol;
+use super::{weighted, Symbol, Weights};
 use crate::Draws;
 use core::ops::{BitAnd, BitOr, BitOrAssign};
 
@@ -43,19 +43,6 @@ impl BitOrAssign for Cells {
     fn bitor_assign(&mut self, other: Cells) {
         self.0 |= other.0;
     }
-}
-
-/// Draws one of the (value, weight) pairs, in proportion to the weights, and returns its value.
-pub fn weighted<T: Copy>(table: &[(T, u32)], draws: &mut impl Draws) -> T {
-    let total = table.iter().try_fold(0u32, |sum, entry| sum.checked_add(entry.1));
-    let mut left = draws.draw(total.expect("the weights add up to more than 32 bits"));
-    for &(value, weight) in table {
-        if left < weight {
-            return value;
-        }
-        left -= weight;
-    }
-    unreachable!()
 }
 
 /// What lies below a short reel.
@@ -216,7 +203,7 @@ impl<const REELS: usize, const ROWS: usize> Screen<REELS, ROWS> {
 
     /// Draws a (multiplier, weight) for each such symbol that has none yet, with one draw each.
     /// Call it again after a tumble, for the new symbols.
-    pub fn draw_multipliers(&mut self, symbol: Symbol, table: &[(u16, u32)], draws: &mut impl Draws) {
+    pub fn draw_multipliers(&mut self, symbol: Symbol, table: &(impl Weights<u16> + ?Sized), draws: &mut impl Draws) {
         for (reel, row) in Self::places(self.find(symbol)) {
             if self.multipliers[reel][row] == 0 {
                 self.set(reel, row, symbol, weighted(table, draws).max(1));
