@@ -2,7 +2,7 @@
 
 use super::round::SPIN;
 use super::{Cells, Kind, Paytable, Role, Round, Screen, Win};
-use crate::{Answer, Name, Output};
+use crate::{Answer, Name, Output, SHOWS};
 
 /// The bytes that are kept free for the fields of `finish`.
 const ENDING: usize = 256;
@@ -28,6 +28,9 @@ impl<'a, const REELS: usize, const ROWS: usize, const N: usize> Spin<'a, REELS, 
     /// Shows the step's first screen.
     #[inline(always)]
     pub fn new(mut out: Output<'a>, table: &'a Paytable<N>, screen: &Screen<REELS, ROWS>) -> Self {
+        if !SHOWS {
+            return Spin { out, table, falls_end: 0, tumbles: 0, listed: false, total: 0 };
+        }
         out.text("{\"v\":1,");
         write_screen(&mut out, &table.names, screen);
         write_role(&mut out, table, Role::Wild, WILD, ",\"wild_symbols\":[");
@@ -81,26 +84,29 @@ impl<'a, const REELS: usize, const ROWS: usize, const N: usize> Spin<'a, REELS, 
     pub fn finish(self, mut round: Round, multiplier: u32) -> Answer {
         let (paid, limited) = round.add(self.total);
         let mut out = self.out;
-        out.amount_field("],\"win\":", paid);
-        if round.is_free() {
-            out.field(",\"feature\":\"free spins\",\"multiplier\":", multiplier as u64);
-        }
-        if limited {
-            out.text(",\"limit_reached\":true");
+        if SHOWS {
+            out.amount_field("],\"win\":", paid);
+            if round.is_free() {
+                out.field(",\"feature\":\"free spins\",\"multiplier\":", multiplier as u64);
+            }
+            if limited {
+                out.text(",\"limit_reached\":true");
+            }
+            if round.left > 0 {
+                out.field(",\"free_spins_left\":", round.left as u64);
+            }
+            out.text("}");
         }
         if round.left == 0 {
-            out.text("}");
             return out.close(paid);
         }
-        out.field(",\"free_spins_left\":", round.left as u64);
-        out.text("}");
         out.state_in_front(round.state());
         out.keep_open(paid, 1 << SPIN)
     }
 
     #[inline(always)]
     fn is_full(&self) -> bool {
-        self.out.room() < Self::ITEM + ENDING
+        !SHOWS || self.out.room() < Self::ITEM + ENDING
     }
 
     #[inline(always)]
