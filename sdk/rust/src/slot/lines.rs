@@ -2,38 +2,159 @@
 
 use super::{Cells, Kind, Paytable, Role, Screen, Symbol, Win};
 
+/// The number of lines that are tested together, one for each bit of a word.
+const BATCH: usize = 64;
+
 impl<const REELS: usize, const ROWS: usize> Screen<REELS, ROWS> {
     /// Returns the best win of each line, from the leftmost reel. A line lists its row on each reel.
     /// The multipliers in a win are added.
     #[inline(always)]
     pub fn lines<'a, const N: usize>(&'a self, table: &'a Paytable<N>, lines: &'a [[u8; REELS]]) -> impl Iterator<Item = Win> + 'a {
-        lines.iter().zip(1..).filter_map(move |(line, number)| {
-            let first = self.reel(0)[line[0] as usize];
-            match table.roles[first as usize] {
-                Role::Plain => self.run(table, line, number, first),
-                Role::Wild => self.best_run(table, line, number),
-                Role::Scatter => None,
-            }
-        })
+        self.lines_with(table, lines, |win| win.multiplier)
     }
 
-    /// Tries every symbol on a line that starts with a wild. Of equal wins, the first in the paytable counts.
-    #[inline(never)]
-    fn best_run<const N: usize>(&self, table: &Paytable<N>, line: &[u8; REELS], number: u32) -> Option<Win> {
-        let symbols = (0..N as Symbol).filter(|&symbol| table.roles[symbol as usize] != Role::Scatter);
-        let wins = symbols.filter_map(|symbol| self.run(table, line, number, symbol));
-        wins.reduce(|best, win| if win.amount() > best.amount() { win } else { best })
-    }
-
-    /// Returns what a symbol wins on a line whose first cell matches it.
+    /// Like `lines`, but with the game's own rule for multipliers. `multiplier` is given each win that
+    /// a line could pay, as `lines` would return it, and its result applies before the best one is
+    /// chosen. Of equal wins, the first in the paytable counts.
     #[inline(always)]
-    fn run<const N: usize>(&self, table: &Paytable<N>, line: &[u8; REELS], number: u32, symbol: Symbol) -> Option<Win> {
-        let matches = |shown: Symbol| shown == symbol || table.roles[shown as usize] == Role::Wild;
-        let count = 1 + (1..REELS).take_while(|&reel| matches(self.reel(reel)[line[reel] as usize])).count();
-        let pay = table.pay(symbol, count as u32);
-        (pay > 0).then(|| {
-            let cells = (0..count).fold(Cells(0), |cells, reel| cells | Self::cell(reel, line[reel] as usize));
-            Win { kind: Kind::Line(number), symbol, count: count as u32, cells, pay, multiplier: self.multiplier_of(cells) }
-        })
+    pub fn lines_with<'a, const N: usize>(
+        &'a self,
+        table: &'a Paytable<N>,
+        lines: &'a [[u8; REELS]],
+        multiplier: impl Fn(&Win) -> u32 + 'a,
+    ) -> impl Iterator<Item = Win> + 'a {
+        let symbols = SymbolSets::of(table);
+        LineWins { screen: self, table, lines, multiplier, symbols, batch: 0, paying: symbols.paying_lines(self, lines) }
+    }
+}
+
+/// Sets of symbols, with one bit for each. For a constant paytable, the compiler calculates them.
+#[derive(Clone, Copy)]
+struct SymbolSets<const REELS: usize> {
+    wilds: u64,
+    /// The symbols that have pays on lines.
+    paid: u64,
+    /// For each reel, the symbols that pay without reaching it.
+    paid_before: [u64; REELS],
+}
+
+impl<const REELS: usize> SymbolSets<REELS> {
+    #[inline(always)]
+    fn of<const N: usize>(table: &Paytable<N>) -> Self {
+        assert!(N <= 64, "a paytable has at most 64 symbols");
+        let mut sets = SymbolSets { wilds: 0, paid: 0, paid_before: [0; REELS] };
+        for symbol in 0..N {
+            let least = table.pays[symbol].first().map_or(u32::MAX, |pay| pay.0);
+            let paid = ((table.roles[symbol] != Role::Scatter) & (least <= REELS as u32)) as u64;
+            sets.wilds |= ((table.roles[symbol] == Role::Wild) as u64) << symbol;
+            sets.paid |= paid << symbol;
+            for reel in 1..REELS {
+                sets.paid_before[reel] |= (paid & (least <= reel as u32) as u64) << symbol;
+            }
+        }
+        sets
+    }
+
+    /// Returns the symbols that a cell counts as.
+    #[inline(always)]
+    fn matched_by(&self, shown: Symbol) -> u64 {
+        1u64.wrapping_shl(shown as u32) | (self.wilds.wrapping_shr(shown as u32) & 1).wrapping_neg()
+    }
+
+    /// Returns the symbols whose run is long enough to pay. `matched` returns what a reel's cell counts as.
+    #[inline(always)]
+    fn candidates(&self, matched: impl Fn(usize) -> u64) -> u64 {
+        let mut symbols = self.paid;
+        for reel in 0..REELS {
+            if self.paid_before[reel] != self.paid {
+                symbols &= matched(reel) | self.paid_before[reel];
+            }
+        }
+        symbols
+    }
+
+    /// Returns a bit for each of the first BATCH lines that has a candidate. Few lines have one, and
+    /// testing them all first avoids a branch for each.
+    #[inline(always)]
+    fn paying_lines<const ROWS: usize>(&self, screen: &Screen<REELS, ROWS>, lines: &[[u8; REELS]]) -> u64 {
+        // A cell below a short reel matches everything, so that a line which reaches it is read and panics.
+        let mut matched = [[u64::MAX; ROWS]; REELS];
+        for reel in 0..REELS {
+            for row in 0..ROWS {
+                if let Some(&shown) = screen.reel(reel).get(row) {
+                    matched[reel][row] = self.matched_by(shown);
+                }
+            }
+        }
+        let mut paying = 0;
+        for i in 0..lines.len().min(BATCH) {
+            paying |= ((self.candidates(|reel| matched[reel][lines[i][reel] as usize]) != 0) as u64) << i;
+        }
+        paying
+    }
+}
+
+struct LineWins<'a, F, const REELS: usize, const ROWS: usize, const N: usize> {
+    screen: &'a Screen<REELS, ROWS>,
+    table: &'a Paytable<N>,
+    lines: &'a [[u8; REELS]],
+    multiplier: F,
+    symbols: SymbolSets<REELS>,
+    batch: usize, // the index of the batch's first line
+    paying: u64,  // the lines of the batch that are still to be read
+}
+
+impl<F: Fn(&Win) -> u32, const REELS: usize, const ROWS: usize, const N: usize> Iterator for LineWins<'_, F, REELS, ROWS, N> {
+    type Item = Win;
+
+    #[inline(always)]
+    fn next(&mut self) -> Option<Win> {
+        loop {
+            if self.paying != 0 {
+                let index = self.batch + self.paying.trailing_zeros() as usize;
+                self.paying &= self.paying - 1;
+                if let Some(win) = self.best(index) {
+                    return Some(win);
+                }
+            } else if self.lines.len() > BATCH && self.batch + BATCH < self.lines.len() {
+                self.batch += BATCH;
+                self.paying = self.symbols.paying_lines(self.screen, &self.lines[self.batch..]);
+            } else {
+                return None;
+            }
+        }
+    }
+}
+
+impl<F: Fn(&Win) -> u32, const REELS: usize, const ROWS: usize, const N: usize> LineWins<'_, F, REELS, ROWS, N> {
+    /// Returns the highest win of a line. Only a line that starts with wilds can have several candidates.
+    #[inline(always)]
+    fn best(&self, index: usize) -> Option<Win> {
+        let (line, mut matched, mut places) = (&self.lines[index], [0; REELS], Cells(0));
+        for reel in 0..REELS {
+            matched[reel] = self.symbols.matched_by(self.screen.reel(reel)[line[reel] as usize]);
+            places |= Screen::<REELS, ROWS>::cell(reel, line[reel] as usize);
+        }
+        let (mut candidates, mut best) = (self.symbols.candidates(|reel| matched[reel]), None::<Win>);
+        while candidates != 0 {
+            let symbol = candidates.trailing_zeros() as Symbol;
+            candidates &= candidates - 1;
+            let (mut running, mut count, mut reached) = (1, 0, 0);
+            for reel in 0..REELS {
+                running &= matched[reel] >> symbol;
+                count += running as u32;
+                reached |= (running as u128).wrapping_neg() & (u128::MAX >> (128 - ROWS)) << (reel * ROWS);
+            }
+            let (cells, pay) = (places & Cells(reached), self.table.pay(symbol, count));
+            let mut win =
+                Win { kind: Kind::Line(index as u32 + 1), symbol, count, cells, pay, multiplier: self.screen.multiplier_of(cells) };
+            if pay > 0 {
+                win.multiplier = (self.multiplier)(&win);
+                if best.map_or(true, |best| win.amount() > best.amount()) {
+                    best = Some(win);
+                }
+            }
+        }
+        best
     }
 }
