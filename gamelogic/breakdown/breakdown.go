@@ -11,7 +11,13 @@ type Parts struct {
 	// Unattributed is what was paid minus what was listed with a symbol. It is negative if a maximum win or a
 	// gamble took more than that.
 	Unattributed float64 `json:"unattributed"`
+	// SymbolFeatures is each symbol by kind of win and by feature. It is absent if the rows are too many, or if a
+	// report or checkpoint is too old to have them.
+	SymbolFeatures []SymbolFeature `json:"symbol_features,omitempty"`
 }
+
+// KindCollect is the kind of a win that pays the values of money symbols.
+const KindCollect = "collect"
 
 // Feature is what the steps of one feature pay.
 type Feature struct {
@@ -26,4 +32,16 @@ type Symbol struct {
 	Count  uint64  `json:"count"` // 0 if the presentation gives none
 	RTP    float64 `json:"rtp"`
 	Hits   float64 `json:"hits"` // listed wins per round
+	// CollectRTP is the part of RTP that collections of money values pay.
+	CollectRTP  float64 `json:"collect_rtp,omitzero"`
+	CollectHits float64 `json:"collect_hits,omitzero"` // the collections among the listed wins, per round
+}
+
+// SymbolFeature is what a symbol's wins of one kind pay in one feature.
+type SymbolFeature struct {
+	Symbol  string  `json:"symbol"`
+	Kind    string  `json:"kind,omitempty"` // "collect" for collections, and absent for all other wins
+	Feature string  `json:"feature"`
+	RTP     float64 `json:"rtp"`
+	Hits    float64 `json:"hits"` // listed wins per round
 }

@@ -1,8 +1,10 @@
 package breakdown
 
 import (
+	"cmp"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/edgereel/edgereel/internal/termtext"
@@ -10,6 +12,9 @@ import (
 
 // maxCounts is the number of rows of a symbol. The last one also covers all higher counts.
 const maxCounts = 8
+
+// maxColumns is the number of features next to each other. The last column also covers all smaller features.
+const maxColumns = 5
 
 // Row is a part of the RTP.
 type Row struct {
@@ -40,26 +45,80 @@ func (b *Parts) FeatureRows() (rows []Row) {
 	return rows
 }
 
-// SymbolRows returns a row for each symbol, and a last one for what is not attributed.
+// SymbolRows returns a row for each symbol, one for its collections, and a last one for what is not attributed.
 func (b *Parts) SymbolRows() (rows []Row) {
+	var wins, collections Row
 	for i, s := range b.Symbols {
-		if i == 0 || s.Symbol != b.Symbols[i-1].Symbol {
-			rows = append(rows, Row{Name: termtext.Line(s.Symbol)})
+		wins.addCount(s.Count, s.RTP-s.CollectRTP, s.Hits-s.CollectHits)
+		collections.addCount(s.Count, s.CollectRTP, s.CollectHits)
+		if i+1 == len(b.Symbols) || s.Symbol != b.Symbols[i+1].Symbol {
+			wins.Name, collections.Name = rowName(s.Symbol, ""), rowName(s.Symbol, KindCollect)
+			rows, wins, collections = append(rows, wins, collections), Row{}, Row{}
 		}
-		row := &rows[len(rows)-1]
-		if len(row.Counts) < maxCounts {
-			row.Counts = append(row.Counts, Row{Name: fmt.Sprint(s.Count)})
-		}
-		last := &row.Counts[len(row.Counts)-1]
-		if last.Hits > 0 {
-			last.Name = strings.TrimSuffix(last.Name, "+") + "+"
-		}
-		row.RTP, row.Hits, last.RTP, last.Hits = row.RTP+s.RTP, row.Hits+s.Hits, last.RTP+s.RTP, last.Hits+s.Hits
 	}
+	rows = slices.DeleteFunc(rows, func(r Row) bool { return r.Counts == nil })
 	return append(rows, Row{Name: "not attributed", RTP: b.Unattributed})
 }
 
-// WriteText prints both tables for a terminal. It prints nothing if b is nil.
+func rowName(symbol, kind string) string {
+	if kind == KindCollect {
+		return termtext.Line(symbol) + " collected"
+	}
+	return termtext.Line(symbol)
+}
+
+func (r *Row) addCount(count uint64, rtp, hits float64) {
+	if rtp == 0 && hits == 0 {
+		return
+	}
+	if len(r.Counts) < maxCounts {
+		r.Counts = append(r.Counts, Row{Name: fmt.Sprint(count)})
+	}
+	last := &r.Counts[len(r.Counts)-1]
+	if last.Hits > 0 {
+		last.Name = strings.TrimSuffix(last.Name, "+") + "+"
+	}
+	r.RTP, r.Hits, last.RTP, last.Hits = r.RTP+rtp, r.Hits+hits, last.RTP+rtp, last.Hits+hits
+}
+
+// ByFeature returns the cells of a table with a row for each symbol and a column for each feature, the largest
+// first. The first row has the headings. The table is empty unless several features list wins.
+func (b *Parts) ByFeature() [][]string {
+	var features []string
+	listed := map[string]float64{}
+	for _, s := range b.SymbolFeatures {
+		if _, seen := listed[s.Feature]; !seen {
+			features = append(features, s.Feature)
+		}
+		listed[s.Feature] += s.RTP
+	}
+	if len(features) < 2 {
+		return nil
+	}
+	slices.SortStableFunc(features, func(x, y string) int { return cmp.Compare(listed[y], listed[x]) })
+	columns, table := min(len(features), maxColumns), [][]string{{"symbol"}}
+	for _, name := range features[:columns] {
+		table[0] = append(table[0], termtext.Line(name))
+	}
+	if len(features) > columns {
+		table[0][columns] = "others"
+	}
+	sums := make([]Row, columns)
+	for i, s := range b.SymbolFeatures {
+		sums[min(slices.Index(features, s.Feature), columns-1)].RTP += s.RTP
+		if rest := b.SymbolFeatures[i+1:]; len(rest) == 0 || rest[0].Symbol != s.Symbol || rest[0].Kind != s.Kind {
+			row := []string{rowName(s.Symbol, s.Kind)}
+			for _, sum := range sums {
+				row = append(row, sum.Percent())
+			}
+			table = append(table, row)
+			clear(sums)
+		}
+	}
+	return table
+}
+
+// WriteText prints the tables for a terminal. It prints nothing if b is nil.
 func (b *Parts) WriteText(w io.Writer) error {
 	if b == nil {
 		return nil
@@ -81,6 +140,16 @@ func (b *Parts) WriteText(w io.Writer) error {
 	}
 	table("feature", "", b.FeatureRows())
 	table("symbol", "count", b.SymbolRows())
+	byFeature := b.ByFeature()
+	for _, row := range byFeature {
+		fmt.Fprintf(&text, "\n%-18s", row[0])
+		for i, cell := range row[1:] {
+			fmt.Fprintf(&text, " %*s", max(11, len(byFeature[0][i+1])), cell)
+		}
+	}
+	if byFeature != nil {
+		text.WriteString("\n")
+	}
 	_, err := io.WriteString(w, text.String())
 	return err
 }

@@ -5,8 +5,6 @@ import (
 	"math/big"
 	"math/bits"
 	"slices"
-	"strconv"
-	"strings"
 
 	"github.com/edgereel/edgereel/gamelogic/breakdown"
 )
@@ -19,7 +17,7 @@ type partTally struct {
 	Rounds   uint64    `json:"rounds"`
 	Paid     partTotal `json:"paid"`
 	Features partMap   `json:"features"`
-	Symbols  partMap   `json:"symbols"` // keyed by "count symbol"
+	Symbols  symbolMap `json:"symbols"`
 }
 
 type partTotal struct {
@@ -68,10 +66,10 @@ func (m *partMap) merge(x *partMap) {
 	}
 }
 
-func (t *partTally) list(symbol []byte, count, amount, weight uint64) {
-	if amount > 0 && len(symbol) > 0 {
-		var buffer [maxNameBytes + 21]byte
-		t.Symbols.add(append(append(strconv.AppendUint(buffer[:0], count, 10), ' '), symbol...), weighted(amount, weight))
+func (t *partTally) list(feature []byte, win *listedWin, weight uint64) {
+	if win.amount > 0 && len(win.symbol) > 0 {
+		var buffer [maxKeyBytes]byte
+		t.Symbols.add(win.appendKey(buffer[:0], feature), weighted(win.amount, weight))
 	}
 }
 
@@ -117,18 +115,22 @@ func newPartSums() *partSums {
 }
 
 func (s *partSums) add(t *partTally, weight *big.Int) {
-	addAll := func(to map[string]*partSum, from *partMap) (tooMany bool) {
+	addAll := func(to map[string]*partSum, from *partMap) {
 		for key, p := range from.Parts {
 			if to[key] == nil {
 				to[key] = &partSum{}
 			}
 			to[key].add(p, weight)
 		}
-		return from.TooMany || len(to) > maxParts
 	}
 	s.paid.add(&t.Paid, weight)
-	s.tooManyFeatures = s.tooManyFeatures || addAll(s.features, &t.Features)
-	s.tooManySymbols = s.tooManySymbols || addAll(s.symbols, &t.Symbols)
+	if !s.tooManyFeatures {
+		addAll(s.features, &t.Features)
+		s.tooManyFeatures = t.Features.TooMany || len(s.features) > maxParts
+	}
+	if s.tooManySymbols = s.tooManySymbols || t.Symbols.TooMany; !s.tooManySymbols {
+		addAll(s.symbols, &t.Symbols.partMap)
+	}
 }
 
 // breakdown divides the sums by their number of rounds. cost is that of a round, in the sums' units.
@@ -138,27 +140,14 @@ func (s *partSums) breakdown(rounds *big.Int, cost *big.Rat) *breakdown.Parts {
 	if s.tooManyFeatures {
 		s.features = map[string]*partSum{"all": &s.paid}
 	}
-	if s.tooManySymbols {
-		s.symbols = nil
-	}
 	b := &breakdown.Parts{RTP: rtp(&s.paid.won), Features: []breakdown.Feature{}, Symbols: []breakdown.Symbol{}}
 	for name, p := range s.features {
 		b.Features = append(b.Features, breakdown.Feature{Feature: name, RTP: rtp(&p.won), Hits: ratio(&p.hits, rounds)})
 	}
-	rest, bySymbol := new(big.Int).Set(&s.paid.won), map[string]*big.Int{}
-	for key, p := range s.symbols {
-		digits, symbol, _ := strings.Cut(key, " ")
-		b.Symbols = append(b.Symbols, breakdown.Symbol{Symbol: symbol, Count: jsonText(digits).whole(), RTP: rtp(&p.won), Hits: ratio(&p.hits, rounds)})
-		bySymbol[symbol] = new(big.Int).Add(cmp.Or(bySymbol[symbol], new(big.Int)), &p.won)
-		rest.Sub(rest, &p.won)
-	}
-	b.Unattributed = rtp(rest)
 	slices.SortFunc(b.Features, func(x, y breakdown.Feature) int {
 		return cmp.Or(cmp.Compare(y.RTP, x.RTP), cmp.Compare(x.Feature, y.Feature))
 	})
-	slices.SortFunc(b.Symbols, func(x, y breakdown.Symbol) int {
-		return cmp.Or(bySymbol[y.Symbol].Cmp(bySymbol[x.Symbol]), cmp.Compare(x.Symbol, y.Symbol), cmp.Compare(x.Count, y.Count))
-	})
+	s.fillSymbols(b, rounds, rtp)
 	return b
 }
 

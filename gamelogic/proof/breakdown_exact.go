@@ -81,7 +81,7 @@ func (x *walker) collectParts(a *action) {
 
 // rows measures a tally's size. It never falls when something is added.
 func (t *partTally) rows() uint64 {
-	if t.Features.TooMany || t.Symbols.TooMany {
+	if t.Features.TooMany || t.Symbols.TooMany || t.Symbols.NoFeatures {
 		return 1 + 2*maxParts
 	}
 	return uint64(1 + len(t.Features.Parts) + len(t.Symbols.Parts))

@@ -50,7 +50,8 @@ func TestBreakdown_Table(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		const want = "&{0 0.875 [{freegame 0.5 0.25} {basegame 0.375 0.75}] [{H1 3 0.375 0.75} {L1 2 0.375 0.25}] 0.125}"
+		const want = "&{0 0.875 [{freegame 0.5 0.25} {basegame 0.375 0.75}] [{H1 3 0.375 0.75 0 0} {L1 2 0.375 0.25 0 0}] 0.125 " +
+			"[{H1  basegame 0.375 0.75} {L1  freegame 0.375 0.25}]}"
 		if got := fmt.Sprint(res.Breakdown); got != want {
 			t.Errorf("hold wins %t: %s, want %s", holdWins, got, want)
 		}

@@ -5,8 +5,10 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math"
+	"os"
 	"path/filepath"
 	"reflect"
+	"strings"
 	"testing"
 
 	"github.com/edgereel/edgereel/gamelogic"
@@ -51,9 +53,9 @@ func TestBreakdown_ReadsOnlyTheListOfWins(t *testing.T) {
 		`{"wins":[{"symbol":"a","win":"5`: none,
 		`{"falls":[{"wins":[{"symbol":"a","win":"50"}]}],"note":"\"wins\":[{"}`:            none,
 		`{"wins":[{"symbol":"a","win":"-5"},{"win":"5"},{"symbol":{},"win":5},7,[]]}`:      none,
-		` { "wins" : [ { "symbol" : 7 , "count" : 3 , "win" : 25 } ] , "feature" : "x" } `: "[{x 1 1}] [{7 3 0.25 1}] 0.75",
-		`{"lines":[{"symbol":"\u00e9]","win":"50"},{"symbol":"é]","win":"100"}]}`:          "[{base 1 1}] [{é] 0 1.5 2}] -0.5",
-		`{"lines":10,"wins":[],"scatters":3,"scatter_win":"100"}`:                          "[{base 1 1}] [{scatter 3 1 1}] 0",
+		` { "wins" : [ { "symbol" : 7 , "count" : 3 , "win" : 25 } ] , "feature" : "x" } `: "[{x 1 1}] [{7 3 0.25 1 0 0}] 0.75",
+		`{"lines":[{"symbol":"\u00e9]","win":"50"},{"symbol":"é]","win":"100"}]}`:          "[{base 1 1}] [{é] 0 1.5 2 0 0}] -0.5",
+		`{"lines":10,"wins":[],"scatters":3,"scatter_win":"100"}`:                          "[{base 1 1}] [{scatter 3 1 1 0 0}] 0",
 	} {
 		b := simulatedParts(t, showing{shown: func(uint64) string { return shown }}, proof.SimulateConfig{Rounds: 10})
 		if got := fmt.Sprint(b.Features, b.Symbols, b.Unattributed); got != want {
@@ -66,6 +68,50 @@ func TestBreakdown_TooManyNames(t *testing.T) {
 	g := showing{shown: func(n uint64) string { return fmt.Sprintf(`{"feature":"%d","wins":[{"symbol":%d,"win":1}]}`, n, n) }}
 	b := simulatedParts(t, g, proof.SimulateConfig{Rounds: 3000})
 	if got := fmt.Sprint(b.Features, b.Symbols, b.Unattributed); got != "[{all 1 1}] [] 1" {
+		t.Error(got)
+	}
+}
+
+func TestBreakdown_DividesASymbolByKindAndFeature(t *testing.T) {
+	const wins = `"wins":[{"symbol":"+1 fish","count":3,"win":"25"},{"kind":"collect","symbol":"+1 fish","count":3,"win":"75"}]`
+	g := showing{shown: func(n uint64) string { return []string{`{` + wins + `}`, `{` + wins + `,"feature":"2 nets"}`}[n%2] }}
+	b := simulatedParts(t, g, proof.SimulateConfig{Rounds: 64})
+	if got := fmt.Sprint(b.Symbols, b.Unattributed); got != "[{+1 fish 3 1 2 0.75 1}] 0" {
+		t.Error(got)
+	}
+	share := map[string]float64{b.Features[0].Feature: b.Features[0].RTP, b.Features[1].Feature: b.Features[1].RTP}
+	part := func(kind, feature string, win float64) breakdown.SymbolFeature {
+		return breakdown.SymbolFeature{Symbol: "+1 fish", Kind: kind, Feature: feature, RTP: win * share[feature], Hits: share[feature]}
+	}
+	want := []breakdown.SymbolFeature{part("", "2 nets", 0.25), part("", "base", 0.25), part("collect", "2 nets", 0.75), part("collect", "base", 0.75)}
+	if !reflect.DeepEqual(b.SymbolFeatures, want) {
+		t.Errorf("%+v, want %+v", b.SymbolFeatures, want)
+	}
+}
+
+func TestBreakdown_KeepsSymbolsThatHaveTooManyFeatures(t *testing.T) {
+	g := showing{shown: func(n uint64) string {
+		return fmt.Sprintf(`{"feature":"%d","wins":[{"symbol":%d,"kind":"collect","win":100}]}`, n%64, n/64%64)
+	}}
+	b := simulatedParts(t, g, proof.SimulateConfig{Rounds: proof.BlockRounds + 100})
+	if len(b.Features) != 64 || len(b.Symbols) != 64 || b.Unattributed != 0 || b.SymbolFeatures != nil || b.Symbols[0].CollectRTP != b.Symbols[0].RTP {
+		t.Errorf("%+v", b)
+	}
+}
+
+func TestBreakdown_ResumesACheckpointWithoutFeatures(t *testing.T) {
+	g := showing{shown: func(uint64) string { return `{"wins":[{"symbol":"a","count":3,"win":50}]}` }}
+	file := filepath.Join(t.TempDir(), "run.json")
+	simulatedParts(t, g, proof.SimulateConfig{Rounds: proof.BlockRounds, Checkpoint: file})
+	text, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(file, []byte(strings.ReplaceAll(string(text), `"Ebase3 a"`, `"3 a"`)), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	b := simulatedParts(t, g, proof.SimulateConfig{Rounds: proof.BlockRounds + 100, Checkpoint: file})
+	if got := fmt.Sprint(b.Symbols, b.SymbolFeatures); got != "[{a 3 0.5 1 0 0}] []" {
 		t.Error(got)
 	}
 }

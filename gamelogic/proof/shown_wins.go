@@ -5,6 +5,7 @@ import (
 	"math/bits"
 
 	"github.com/edgereel/edgereel/gamelogic"
+	"github.com/edgereel/edgereel/gamelogic/breakdown"
 	"github.com/edgereel/edgereel/gamelogic/table"
 )
 
@@ -83,11 +84,6 @@ func (r *winReader) step(t *partTally, st *gamelogic.Step, out *gamelogic.Outcom
 	if r.showsStake {
 		stakeMinor = st.StakeMinor
 	}
-	for win := range wins.elements {
-		symbol, count, amount := readWin(win)
-		t.list(symbol, count, r.inUnits(amount, stakeMinor), 1)
-	}
-	t.list([]byte("scatter"), scatters.whole(), r.inUnits(scatterWin.whole(), stakeMinor), 1)
 	switch {
 	case len(feature) > 0:
 	case first:
@@ -95,30 +91,41 @@ func (r *winReader) step(t *partTally, st *gamelogic.Step, out *gamelogic.Outcom
 	default:
 		feature = laterFeature
 	}
+	for text := range wins.elements {
+		win := readWin(text)
+		win.amount = r.inUnits(win.amount, stakeMinor)
+		t.list(feature, &win, 1)
+	}
+	if len(scatterWin) > 0 {
+		t.list(feature, &listedWin{symbol: []byte("scatter"), count: scatters.whole(), amount: r.inUnits(scatterWin.whole(), stakeMinor)}, 1)
+	}
 	t.pay(feature, paid, 1)
 }
 
 // readWin reads an entry of a list of wins, in Edgereel's format or Stake Engine's.
-func readWin(win jsonText) (symbol []byte, count, amount uint64) {
+func readWin(text jsonText) (win listedWin) {
 	var positions jsonText
-	for key, value := range win.members {
+	for key, value := range text.members {
 		switch string(key) {
 		case "symbol":
-			symbol = value.name()
-		case "count", "kind", "clusterSize":
-			count = max(count, value.whole())
+			win.symbol = value.name()
+		case "kind": // a word in Edgereel's format, and the count in Stake Engine's
+			win.collects = string(value) == `"`+breakdown.KindCollect+`"`
+			fallthrough
+		case "count", "clusterSize":
+			win.count = max(win.count, value.whole())
 		case "positions":
 			positions = value
 		case "win":
-			amount = value.whole()
+			win.amount = value.whole()
 		}
 	}
-	if count == 0 {
+	if win.count == 0 {
 		for range positions.elements {
-			count++
+			win.count++
 		}
 	}
-	return symbol, count, amount
+	return win
 }
 
 // bookPart reads one part of a table's book.
@@ -162,11 +169,10 @@ func (r *winReader) event(t *partTally, event jsonText, weight uint64) {
 	case string(kind) == "reveal" && len(feature) > 0:
 		r.spins = append(r.spins, bookSpin{feature: feature})
 	case string(kind) == "winInfo":
-		for win := range wins.elements {
-			symbol, count, amount := readWin(win)
-			t.list(symbol, count, amount, weight)
-			spin := &r.spins[len(r.spins)-1]
-			spin.listed = saturate(spin.listed, amount)
+		for text := range wins.elements {
+			win, spin := readWin(text), &r.spins[len(r.spins)-1]
+			t.list(spin.feature, &win, weight)
+			spin.listed = saturate(spin.listed, win.amount)
 		}
 	}
 }

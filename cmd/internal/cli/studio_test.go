@@ -51,7 +51,8 @@ func studioOutputs() map[string]any {
 			Wins: []studio.ExactWin{{WinMinor: 0, Num: "1", Den: "2"}, {WinMinor: 1, Num: "1", Den: "2"}},
 			Breakdown: &breakdown.Parts{
 				RTP: 0.5, Features: []breakdown.Feature{{Feature: "base", RTP: 0.5, Hits: 0.5}},
-				Symbols: []breakdown.Symbol{{Symbol: "bell", Count: 3, RTP: 0.5, Hits: 0.5}},
+				Symbols:        []breakdown.Symbol{{Symbol: "bell", Count: 3, RTP: 0.5, Hits: 0.5, CollectRTP: 0.5, CollectHits: 0.5}},
+				SymbolFeatures: []breakdown.SymbolFeature{{Symbol: "bell", Kind: breakdown.KindCollect, Feature: "base", RTP: 0.5, Hits: 0.5}},
 			},
 		},
 		"studio-check": exampleGateReport(),
