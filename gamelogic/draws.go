@@ -145,29 +145,32 @@ func (d *Draws) take(bound uint32) (uint32, error) {
 	return e.Value, nil
 }
 
-// takeMany is a batched take for unscripted draws. It makes one draw per bound and
-// writes the results to values. Call overhead dominates the cost of a draw, so its loop
-// makes no calls: it stops at a zero bound, a rejected word or the end of the buffered
-// words, and returns the parts of both slices that it did not process.
-func (d *Draws) takeMany(bounds, values []byte) (_, _ []byte) {
-	n := min(len(bounds), len(values)) / 4
-	log, s := slices.Grow(d.log, n), d.stream
-	at, i := s.at, 0
-	for ; i < n && at < uint(len(s.words)); i, at = i+1, at+1 {
-		bound := binary.LittleEndian.Uint32(bounds[4*i:])
-		if bound == 0 {
-			break
+// takeMany is a batched take for unscripted draws. It makes one draw per bound, writes
+// the results to values and returns their number. Call overhead dominates the cost of a
+// draw, so its loop makes no calls: it stops at a zero bound, a word that might be
+// rejected or the end of the buffered words.
+func (d *Draws) takeMany(bounds, values []byte) int {
+	words, first := d.stream.words[d.stream.at:], len(d.log)
+	n := min(len(bounds)/4, len(values)/4, len(words))
+	d.log = slices.Grow(d.log, n)
+	n = scaleMany(d.log[first:first+n], uint32(first), words, bounds, values)
+	d.log, d.stream.at = d.log[:first+n], d.stream.at+uint(n)
+	return n
+}
+
+// scaleMany is the loop of takeMany. It fills the log, starting with the given index.
+func scaleMany(log []Draw, index uint32, words []uint32, bounds, values []byte) int {
+	words = words[:len(log)]
+	for i := range log {
+		bound := binary.LittleEndian.Uint32(bounds[4*i : 4*i+4])
+		product := uint64(words[i]) * uint64(bound)
+		if uint32(product) <= bound { // see scale
+			return i
 		}
-		v, ok := scale(uint64(s.words[at]), uint64(bound), 32)
-		if !ok {
-			break
-		}
-		log = log[:len(log)+1]
-		log[len(log)-1] = Draw{Index: uint32(len(log) - 1), Bound: bound, Value: v}
-		binary.LittleEndian.PutUint32(values[4*i:], v)
+		log[i] = Draw{Index: index + uint32(i), Bound: bound, Value: uint32(product >> 32)}
+		binary.LittleEndian.PutUint32(values[4*i:4*i+4], uint32(product>>32))
 	}
-	d.log, s.at = log, at
-	return bounds[4*i:], values[4*i:]
+	return len(log)
 }
 
 // Log returns the draws made so far. The slice is valid only until the next draw.

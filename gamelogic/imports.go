@@ -43,9 +43,11 @@ func hostDrawMany(ctx context.Context, stack []uint64) {
 	batched := in.draws != nil && in.draws.stream != nil && len(in.draws.log)+int(n) <= in.limit
 	for ; len(bounds) > 0; bounds, values = bounds[4:], values[4:] {
 		if batched {
-			if bounds, values = in.draws.takeMany(bounds, values); len(bounds) == 0 {
+			taken := 4 * in.draws.takeMany(bounds, values)
+			if taken == len(bounds) {
 				return
 			}
+			bounds, values = bounds[taken:], values[taken:]
 		}
 		binary.LittleEndian.PutUint32(values, in.take(binary.LittleEndian.Uint32(bounds)))
 	}

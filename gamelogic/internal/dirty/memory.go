@@ -110,11 +110,16 @@ func (m *Memory) Restore(snapshot []byte) bool {
 	if m.Size() != uint32(len(snapshot)) {
 		return false
 	}
-	cards := m.cards
+	restoreCards(m.cards, m.data, snapshot)
+	return true
+}
+
+// restoreCardsGeneric copies each marked card and its margins from the snapshot, and clears its mark.
+func restoreCardsGeneric(cards, data, snapshot []byte) {
 	for card := 0; ; {
 		clean := bytes.IndexByte(cards[card:], marked)
 		if clean < 0 {
-			return true
+			return
 		}
 		card += clean
 		from := max(card*cardBytes-marginBytes, 0)
@@ -122,6 +127,6 @@ func (m *Memory) Restore(snapshot []byte) bool {
 			cards[card] = 0
 		}
 		to := min(card*cardBytes+marginBytes, len(snapshot))
-		copy(m.data[from:to], snapshot[from:to])
+		copy(data[from:to], snapshot[from:to])
 	}
 }
