@@ -2,7 +2,9 @@ package proof
 
 import (
 	"bytes"
+	"encoding/binary"
 	"encoding/json"
+	"math/bits"
 	"strings"
 )
 
@@ -28,6 +30,12 @@ func (t jsonText) next() (value, rest jsonText) {
 				}
 			}
 		case '[', '{':
+			if depth == 0 {
+				if n := t[i:].nestedLength(); n > 0 {
+					i += n - 1
+					continue
+				}
+			}
 			depth++
 		case ']', '}':
 			if depth--; depth < 0 {
@@ -40,6 +48,31 @@ func (t jsonText) next() (value, rest jsonText) {
 		}
 	}
 	return nil, nil
+}
+
+// nestedLength returns the length of the array or object that t starts with. It reads eight bytes at a
+// time, and returns 0 if it meets a backslash or runs out of whole words first.
+func (t jsonText) nestedLength() int {
+	const ones, low, high = 0x0101010101010101, 0x7f7f7f7f7f7f7f7f, 0x8080808080808080
+	// equal returns 1 in each byte of the word that is c, and 0 in the others.
+	equal := func(word uint64, c byte) uint64 { return ^((word&low ^ ones*uint64(c)) + low | word) & high >> 7 }
+	depth, quoted := uint64(1), uint64(0)
+	for at := 1; at+8 <= len(t); at += 8 {
+		word := binary.LittleEndian.Uint64(t[at : at+8])
+		if equal(word, '\\') != 0 {
+			return 0
+		}
+		// Multiplying by ones adds to each byte all those before it.
+		quotes := (equal(word, '"') + quoted) * ones
+		word |= ones * ('{' - '[')
+		start := 0x80 - min(depth, 9) // a byte of sums reaches 0x80 where the depth is 0
+		sums := (start + equal(word, '}')&^quotes - equal(word, '{')&^quotes) * ones
+		if sums&high != 0 {
+			return at + bits.TrailingZeros64(sums&high)/8 + 1
+		}
+		depth, quoted = depth+start-sums>>56, quotes>>56&1
+	}
+	return 0
 }
 
 func (t jsonText) trimmed() jsonText {

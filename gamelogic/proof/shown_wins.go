@@ -1,6 +1,7 @@
 package proof
 
 import (
+	"bytes"
 	"encoding/json"
 	"math/bits"
 
@@ -19,6 +20,8 @@ type winReader struct {
 	// showsStake is set.
 	unit       uint64
 	showsStake bool
+
+	known map[string]listedWin // entries of lists of wins, by their text
 
 	// A book pays with its last part, so these fields collect the earlier ones.
 	spins    []bookSpin
@@ -91,8 +94,9 @@ func (r *winReader) step(t *partTally, st *gamelogic.Step, out *gamelogic.Outcom
 	default:
 		feature = laterFeature
 	}
-	for text := range wins.elements {
-		win := readWin(text)
+	for rest := wins.inside('['); len(rest) > 0; {
+		var win listedWin
+		win, rest = r.nextWin(rest)
 		win.amount = r.inUnits(win.amount, stakeMinor)
 		t.list(feature, &win, 1)
 	}
@@ -100,6 +104,35 @@ func (r *winReader) step(t *partTally, st *gamelogic.Step, out *gamelogic.Outcom
 		t.list(feature, &listedWin{symbol: []byte("scatter"), count: scatters.whole(), amount: r.inUnits(scatterWin.whole(), stakeMinor)}, 1)
 	}
 	t.pay(feature, paid, 1)
+}
+
+// nextWin splits the first entry off a list of wins. Most games repeat a few hundred short entries, so
+// it remembers those that end at their first closing brace.
+func (r *winReader) nextWin(list jsonText) (win listedWin, rest jsonText) {
+	const maxKnown, maxBytes = 1024, 100
+	end := bytes.IndexByte(list, '}') + 1
+	repeats := end > 0 && end < min(len(list), maxBytes) && (list[end] == ',' || list[end] == ']')
+	if repeats {
+		switch win, known := r.known[string(list[:end])]; {
+		case known && list[end] == ',':
+			return win, list[end+1:]
+		case known:
+			return win, nil
+		}
+	}
+	text, rest := list.next()
+	if len(text) == 0 {
+		return listedWin{}, nil
+	}
+	win = readWin(text)
+	if repeats && len(text) == end && list[0] == '{' && len(r.known) < maxKnown {
+		if r.known == nil {
+			r.known = map[string]listedWin{}
+		}
+		win.symbol = bytes.Clone(win.symbol)
+		r.known[string(text)] = win
+	}
+	return win, rest
 }
 
 // readWin reads an entry of a list of wins, in Edgereel's format or Stake Engine's.
