@@ -22,8 +22,9 @@ type block struct {
 	Hits     uint64     `json:"hits"`     // rounds that pay
 	Features uint64     `json:"features"` // rounds of more than one step, apart from a table's collect
 	Most     int64      `json:"most_minor"`
-	Fuel     int64      `json:"fuel_max"` // most fuel used by one step
-	Digest   string     `json:"digest"`   // SHA-256, hexadecimal
+	AtMost   uint64     `json:"rounds_at_most"` // rounds that pay Most; 0 in a checkpoint of v0.8.0 or older
+	Fuel     int64      `json:"fuel_max"`       // most fuel used by one step
+	Digest   string     `json:"digest"`         // SHA-256, hexadecimal
 	Nets     *nets      `json:"nets,omitempty"`
 	Parts    *partTally `json:"parts,omitempty"`
 
@@ -149,7 +150,12 @@ func (b *block) observe(played *Round, holdsWins bool) error {
 			return errSum
 		}
 		b.Hits++
-		b.Most = max(b.Most, played.WinMinor)
+		if played.WinMinor > b.Most {
+			b.Most, b.AtMost = played.WinMinor, 0
+		}
+		if played.WinMinor == b.Most {
+			b.AtMost++
+		}
 	}
 	onlyCollects := holdsWins && played.WinMinor > 0 && played.Steps == 2
 	if played.Steps > 1 && !onlyCollects {
@@ -174,6 +180,15 @@ func (b *block) add(x *block) error {
 	b.Rounds += x.Rounds
 	b.Hits += x.Hits
 	b.Features += x.Features
+	switch {
+	case x.Most > b.Most:
+		b.AtMost = x.AtMost
+	case x.Most < b.Most:
+	case b.AtMost == 0 || x.AtMost == 0:
+		b.AtMost = 0
+	default:
+		b.AtMost += x.AtMost
+	}
 	b.Most, b.Fuel = max(b.Most, x.Most), max(b.Fuel, x.Fuel)
 	return nil
 }
@@ -205,7 +220,7 @@ func (b *block) figures(costMinor int64) SimulateResult {
 	return SimulateResult{
 		Rounds: b.Rounds, RTP: rtp, RTPCI99: [2]float64{rtp - half, rtp + half}, SE: se, SD: sd,
 		HitFrequency: float64(b.Hits) / float64(b.Rounds), FeatureFrequency: float64(b.Features) / float64(b.Rounds),
-		MaxWinX: float64(b.Most) / float64(costMinor), FuelMax: b.Fuel,
+		MaxWinX: float64(b.Most) / float64(costMinor), LargestRounds: b.AtMost, FuelMax: b.Fuel,
 	}
 }
 

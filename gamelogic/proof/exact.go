@@ -76,6 +76,8 @@ type ExactResult struct {
 	// These figures assume the declared strategy (gamelogic.Module.Advise). If there
 	// is none, they assume the first offered action with choice 0.
 	RTP, HitFrequency, Variance *big.Rat
+	// FeatureFrequency is the share of rounds of more than one step. It is nil for a table.
+	FeatureFrequency *big.Rat `json:",omitempty"`
 	// MaxWinX is the largest win per unit of cost. It is nil if a round can keep
 	// winning by repeating the same states, because then only the manifest's maximum
 	// limits the win.

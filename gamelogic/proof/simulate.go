@@ -89,6 +89,9 @@ type SimulateResult struct {
 	OutcomeDigest [32]byte
 	// Largest is the round that paid MaxWinX.
 	Largest WinningRound
+	// LargestRounds is the number of rounds that paid MaxWinX. It is 0 if no round paid, or if
+	// some of them come from a checkpoint that did not count them.
+	LargestRounds uint64
 	// Breakdown covers the blocks that were played with SimulateConfig.Breakdown. It is nil if there are none.
 	Breakdown *breakdown.Parts
 }

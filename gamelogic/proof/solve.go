@@ -43,6 +43,12 @@ func (w *walk) solve(ctx context.Context, res *ExactResult, costMinor int64) err
 	per := func(v *big.Rat) *big.Rat { return new(big.Rat).Quo(v, cost) }
 	res.RTP = per(value[0])
 	res.HitFrequency = new(big.Rat).Sub(big.NewRat(1, 1), nothing[0])
+	res.FeatureFrequency = new(big.Rat)
+	for _, e := range w.positions[0].actions[declared[0]].edges {
+		if e.to != closed {
+			res.FeatureFrequency.Add(res.FeatureFrequency, e.weight)
+		}
+	}
 	variance := new(big.Rat).Sub(squares[0], new(big.Rat).Mul(value[0], value[0]))
 	res.Variance = variance.Quo(variance, new(big.Rat).Mul(cost, cost))
 	if most, ok := w.maxWin(declared); ok {
