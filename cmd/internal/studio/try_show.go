@@ -12,7 +12,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"text/tabwriter"
 
 	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/gamelogic/roundscript"
@@ -217,13 +216,23 @@ func present(w io.Writer, presentation []byte) {
 		fmt.Fprintf(w, "  shown  %s\n", hex.EncodeToString(presentation))
 		return
 	}
+	presentScreen(w, fields)
+}
+
+// presentScreen prints the fields of a step or of one of its falls.
+func presentScreen(w io.Writer, all []field) {
+	grid, fields := takeGrid(all)
+	if grid != nil {
+		grid.print(w)
+	}
 	var rest []string
 	for _, f := range fields {
-		var grid [][]json.RawMessage
 		var list []json.RawMessage
+		var ways uint64
 		switch {
-		case f.name == "grid" && json.Unmarshal(f.value, &grid) == nil && len(grid) > 0:
-			printGrid(w, grid)
+		case f.name == "ways" && json.Unmarshal(f.value, &ways) == nil:
+			fmt.Fprintf(w, "  ways   %d\n", ways)
+		case f.name == "meters" && printMeters(w, f.value):
 		case (f.name == "wins" || f.name == "lines") && json.Unmarshal(f.value, &list) == nil:
 			for _, win := range list {
 				fmt.Fprintf(w, "  pays   %s\n", termtext.Line(flat(win)))
@@ -231,7 +240,7 @@ func present(w io.Writer, presentation []byte) {
 		case f.name == "falls" && json.Unmarshal(f.value, &list) == nil:
 			for i, fall := range list {
 				fmt.Fprintf(w, "  fall   %d\n", i+1)
-				present(w, fall)
+				presentFall(w, fall, all)
 			}
 		case f.name == "feature":
 			fmt.Fprintf(w, "  shows  %s\n", termtext.Line(f.text()))
@@ -244,29 +253,40 @@ func present(w io.Writer, presentation []byte) {
 	}
 }
 
-// printGrid shows reels side by side, as a player sees them.
-func printGrid(w io.Writer, reels [][]json.RawMessage) {
-	rows := 0
-	for _, reel := range reels {
-		rows = max(rows, len(reel))
+// presentFall prints a screen that follows in a step. It has the step's sideways reel and held cells.
+func presentFall(w io.Writer, fall json.RawMessage, step []field) {
+	fields, ok := fieldsOf(fall)
+	if !ok {
+		present(w, fall)
+		return
 	}
-	var b bytes.Buffer
-	table := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
-	for row := range rows {
-		fmt.Fprint(table, "  grid   ")
-		for _, reel := range reels {
-			cell := "-"
-			if row < len(reel) {
-				cell = termtext.Line(flat(reel[row]))
-			}
-			fmt.Fprintf(table, "%s\t", cell)
+	for _, f := range step {
+		if f.name == "top_reel" || f.name == "held" {
+			fields = append(fields, f)
 		}
-		fmt.Fprintln(table)
 	}
-	_ = table.Flush() // into a buffer
-	for line := range strings.Lines(b.String()) {
-		fmt.Fprintln(w, strings.TrimRight(line, " \n"))
+	presentScreen(w, fields)
+}
+
+// printMeters prints a list of meters. If the list has another shape, it prints nothing and returns false.
+func printMeters(w io.Writer, list json.RawMessage) bool {
+	type meter struct {
+		Name  string      `json:"name"`
+		Value json.Number `json:"value"`
+		Max   json.Number `json:"max"`
 	}
+	var meters []meter
+	if json.Unmarshal(list, &meters) != nil || slices.ContainsFunc(meters, func(m meter) bool { return m.Name == "" || m.Value == "" }) {
+		return false
+	}
+	for _, m := range meters {
+		fmt.Fprintf(w, "  meter  %s %s", termtext.Line(m.Name), m.Value)
+		if m.Max != "" {
+			fmt.Fprintf(w, " of %s", m.Max)
+		}
+		fmt.Fprintln(w)
+	}
+	return true
 }
 
 // flat formats a JSON value for display. An object becomes "name value" pairs, a
