@@ -150,6 +150,87 @@ function readMarks(canvas, { left, top, width, height, festive, muted }) {
   return { picture: picture.join("|"), gold: found.length > 0 && found.every((colour) => festive.includes(colour)) };
 }
 
+/** Makes the reports of one round from its presentations. */
+const roundOf = (...presentations) =>
+  presentations.map((presentation, n) => {
+    const [closed, won] = [n === presentations.length - 1, Number(presentation.win ?? 0)];
+    return { round: 1, step: n + 1, stake_minor: 10, win_minor: won, won_minor: won, closed, presentation };
+  });
+const gridOf = (text) => text.split("|").map((reel) => reel.split(" "));
+
+/** Returns the pixels in the middle of a cell of five reels of three rows. */
+async function cellPixels(page, reel, row) {
+  const { layoutOf } = await load("screen/cabinet");
+  const canvas = page.locator("canvas");
+  const { left, top, width, height } = layoutOf(
+    await canvas.evaluate(({ width, height }) => ({ width, height })),
+    5,
+    3,
+  );
+  return canvas.evaluate(
+    (reels, area) =>
+      reels
+        .getContext("2d")
+        .getImageData(...area)
+        .data.join(),
+    [left + (reel + 0.4) * width, top + (row + 0.4) * height, width / 5, height / 5],
+  );
+}
+
+test("money symbols show amounts, stay while they are held, and are collected", async (t) => {
+  const grid = gridOf("coin empty empty|empty coin empty|empty empty empty|empty empty coin|coin empty empty");
+  const values = JSON.parse('[[0,0,"5"],[1,1,"1250"],[3,2,"123456789"],[4,0,"50000000"]]');
+  const held = values.map((entry) => entry.slice(0, 2));
+  const screen = { grid, values, held, feature: "coin <b>rush", meters: [{ name: "coins", value: 4, max: 15 }] };
+  const wins = [{ kind: "collect", symbol: "coin", count: 4, cells: held, multiplier: 2, win: "346916088" }];
+  const page = await tab(t);
+  await sitAtRecord(
+    page,
+    "Comet Spins",
+    roundOf({ ...screen, respins_left: 3 }, { ...screen, wins, win: wins[0].win }),
+  );
+  await spin(page);
+  const label = await page.locator("canvas").getAttribute("aria-label");
+  assert.match(label, /^Reel 1: coin €0\.05 \(held\), empty, .* coin €1,234,567\.89 \(held\)\. Reel 5/);
+  assert.match(await page.locator(".banner").textContent(), /^coin <b>rush · Respins 3/);
+  assert.equal(await page.getByRole("list", { name: "Progress" }).textContent(), "coins 4 of 15");
+  await audit(page, "held");
+
+  // The notice of a slow step would resize the reels.
+  await page.locator(".screen").evaluate(({ style }) => Object.assign(style, { flex: "none", height: "300px" }));
+  await page.waitForFunction(() => document.querySelector("canvas").height === 300);
+  await marks(page); // it waits for the canvas to be drawn
+  const [kept, free] = [await cellPixels(page, 1, 1), await cellPixels(page, 2, 1)];
+  const { promise: looked, resolve } = Promise.withResolvers();
+  await page.route("**/edgereel.v1.PlayerService/Play", (route) => looked.then(() => route.fallback()));
+  await spin(page, async () => {
+    await page.locator(".spin").click();
+    while ((await cellPixels(page, 2, 1)) === free);
+    assert.ok((await cellPixels(page, 1, 1)) === kept, "a held symbol has moved");
+    resolve();
+  });
+  assert.equal(await page.locator(".wins").textContent(), "Collected · 4 coin · ×2 €3,469,160.88");
+  await audit(page, "collected");
+});
+
+test("a ways screen has its sideways reel, and the number of ways of its last fall", async (t) => {
+  const grid = gridOf(
+    "kite leaf bell|kite harp reed|wild fern leaf bell harp reed|moth kite bell|reed fern harp leaf|bell moth",
+  );
+  const wins = [{ symbol: "kite", count: 4, ways: 1, win: "20" }];
+  const fallen = grid.map((reel) => reel.map((symbol) => (["kite", "wild"].includes(symbol) ? "pebble" : symbol)));
+  const page = await tab(t);
+  const falls = [{ grid: fallen, ways: 1296 }];
+  await sitAtRecord(page, "Comet Spins", roundOf({ grid, top_reel: [1, 4], ways: 9, falls, wins, win: "20" }));
+  await spin(page);
+  const label = await page.locator("canvas").getAttribute("aria-label");
+  assert.match(
+    label,
+    /Reel 2: harp, reed\. .* Top reel, above reels 2 to 5: pebble, pebble, moth, reed\. 1,296 ways\.$/,
+  );
+  await audit(page, "top-reel");
+});
+
 test("free spins are counted down aloud, and the lines that paid are drawn", async (t) => {
   // edgereel studio try games/comet-spins/comet-spins.wasm --seed 3 --json: --round 18, then steps 1, 7, 10 and 11
   // of --round 55.

@@ -39,8 +39,10 @@ test("neither a jackpot nor the prize for a full vault is spread over held symbo
   const jackpot = { prizeMinor: 5000n };
   const vault = (text, fields) => stepOf({ grid: gridOf(text), feature: "vault", ...fields }, { jackpot });
   const steps = [vault("ember|empty", { win: "10" }), vault("ember|ember", { win: "380", plan: "steady", full: true })];
-  const { screens, extraPrize } = readRound("ember-vault", steps, String);
-  assert.deepEqual([[...screens[0].captions.values()], extraPrize], [["10", "30"], 350n]);
+  const { screens, extraPrize } = readRound("ember-vault", steps, true);
+  assert.deepEqual([[...screens[0].values.values()], extraPrize], [[10n, 30n], 350n]);
+  const [other] = readRound("other", steps, true).screens;
+  assert.deepEqual([screens[0].held.size, other.held.size, other.values.size], [2, 0, 0]);
 });
 
 test("a pot climbs to its committed amount, and falls at once", async () => {
@@ -72,4 +74,55 @@ test("a cluster has its own cells, and each screen of a tumble its own multiplie
     screens.map(({ multipliers }) => String([...multipliers])),
     ["1,0,×3", "1,1,×3"],
   );
+});
+
+test("values are amounts at the round's stake, and a screen reader hears every mark", async () => {
+  const { describe } = await load("screen/describe");
+  const grid = gridOf("coin a|b coin");
+  const marks = JSON.parse('{"values":[[0,0,"50"],[1,1,"2500"]],"held":[[1,1]],"multipliers":[[1,1,2]],"ways":117649}');
+  const record = { grid, ...marks, falls: [{ grid, values: [[1, 1, "100"]], ways: 1 }] };
+  const { screens } = readRound("other", [stepOf(record, { unitStake: 100n, stakeMinor: 20n })]);
+  assert.deepEqual(
+    screens.map((screen) => describe(screen, { money: (minor) => `${minor}c`, names: new Map([["coin", "koin"]]) })),
+    [
+      "Reel 1: koin 10c, a. Reel 2: b, koin 500c ×2 (held). 117,649 ways.",
+      "Reel 1: koin, a. Reel 2: b, koin 20c (held). 1 way.",
+    ],
+  );
+});
+
+test("a sideways reel is one straight row above reels of any length", async () => {
+  const [{ bandsOf, placeOf, rowsOf }, { describe }] = [await load("screen/bands"), await load("screen/describe")];
+  const [screen] = readRound("other", [stepOf({ grid: gridOf("a b c|x a|y a b c|a"), top_reel: [1, 2] })]).screens;
+  const rows = screen.grid.map((symbols, reel) => symbols.map((_, row) => placeOf(screen, [reel, row])[1]).join(" "));
+  assert.deepEqual([rowsOf(screen), rows.join("|")], [4, "1 2 3|0 2|0 1 2 3|2"]);
+  assert.equal(bandsOf(screen).at(-1).cells.join(" "), "2,0 1,0");
+  assert.match(describe(screen, {}), /Reel 2: a\. Reel 3: a, b, c\. Reel 4: a\. Top reel, above reels 2 to 3: x, y\.$/);
+});
+
+test("fields of another shape are ignored", () => {
+  const shapes = JSON.parse(
+    '[null,true,"x",-3,{"a":1},[],[null],[1,0],[0,2],[0.5,1],["0","1"],[[9,9,"5"]],[["length",0,"5"]],[{"name":"a"}],[{"value":1}]]',
+  );
+  for (const shape of shapes) {
+    const record = { grid: gridOf("a|b"), values: shape, held: shape, meters: shape, top_reel: shape, ways: shape };
+    const { screens, meters } = readRound("other", [stepOf(record)]);
+    const { values, held, ways, topReel } = screens[0];
+    assert.deepEqual([values.size, held.size, ways, topReel, meters], [0, 0, 0, undefined, []], JSON.stringify(shape));
+  }
+});
+
+test("an amount gets narrower without changing its value", async () => {
+  const { amountLinesOf } = await load("screen/amount-lines");
+  for (const [text, narrowest] of [
+    ["€0.50", "€0.50"],
+    ["€0.005", "€0.005"],
+    ["€1,000.00", "€1,000"],
+    ["¥1,000", "¥1,000"],
+    ["₹1,00,000.50", "₹1,00,000.50"],
+    ["1.000,00 €", "1.000 €"],
+    ["Rp 12.500.000,00", "Rp|12.500.000"],
+    ["0.00100000 BTC", "BTC|0.00100000"],
+  ])
+    assert.equal(amountLinesOf(text).at(-1).join("|"), narrowest);
 });

@@ -1,8 +1,10 @@
 // A round that takes several steps: its banner, and playing it on without taps.
 
+import type { Rules } from "@edgereel/client/game";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { ifAllowed } from "../../../sdk/client/typescript/src/memory";
 import type { Presentation } from "../screen/presentation";
+import { featureNameOf } from "./outcome";
 import type { PlayState } from "./state";
 import { t } from "./texts";
 
@@ -33,12 +35,13 @@ export function useBonus(next: (() => void) | undefined, pauseMS: number) {
 
 interface BannerProps {
   shown: Presentation | undefined;
+  rules: Rules | undefined;
   open: boolean;
   mayGamble: boolean;
   money: PlayState["money"];
 }
 
-export function Banner({ shown, open, mayGamble, money }: BannerProps) {
+export function Banner({ shown, rules, open, mayGamble, money }: BannerProps) {
   const { counter, atRisk, spinsAtRisk, multiplier = 0 } = shown ?? {};
   const content = (): [title: string, figure?: string | number] => {
     if (!open) return [t("roundOver")];
@@ -48,8 +51,15 @@ export function Banner({ shown, open, mayGamble, money }: BannerProps) {
     return [t("bonus")];
   };
   const [title, figure] = content();
+  // Without a counter, the outcome line has the name.
+  const name = open && shown?.counter ? featureNameOf(shown, rules) : "";
   return (
     <p class="banner">
+      {name && name.toLowerCase() !== title.toLowerCase() && (
+        <span class="feature">
+          <bdi>{name}</bdi> ·{" "}
+        </span>
+      )}
       {title} {figure && <b>{figure}</b>} {multiplier > 1 && <span>{t("multiplier", { multiplier })}</span>}
     </p>
   );

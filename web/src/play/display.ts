@@ -26,7 +26,7 @@ interface Display {
 export function useDisplay(state: PlayState, game: Game, session: Session) {
   const reels = useRef<Reels | null>(null);
   const displayOf = (steps: PlayResponse[], played: PlayResponse, costMinor: Amount): Display => {
-    const shown = readRound(game.id, steps, isWhole(steps) ? state.money : undefined);
+    const shown = readRound(game.id, steps, isWhole(steps));
     const bonus = played.roundOpen || !isWhole([played]);
     return { steps, shown, bonus, ...outcomeOf(played, costMinor, state.money, shown.atRisk) };
   };
@@ -61,13 +61,13 @@ export function useDisplay(state: PlayState, game: Game, session: Session) {
   // Fetch the earlier steps of a resumed round one by one, if its screen needs them.
   useEffect(() => {
     const [oldest] = display.steps;
-    const needed = display.shown?.holds || (display.shown?.atRisk && display.shown.screens.length === 0);
+    const needed = display.shown?.vault || (display.shown?.atRisk && display.shown.screens.length === 0);
     if (!oldest || !needed || isWhole(display.steps) || state.busy) return;
     const abort = new AbortController();
     void session.lookUp(oldest.step - 1n, { session: display.sessionID, signal: abort.signal }).then((read) => {
       if (abort.signal.aborted || state.busy || read.effect !== "applied" || read.value.round !== oldest.round) return;
       const steps = [read.value, ...display.steps];
-      setDisplay({ ...display, steps, shown: isWhole(steps) ? readRound(game.id, steps, state.money) : display.shown });
+      setDisplay({ ...display, steps, shown: isWhole(steps) ? readRound(game.id, steps, true) : display.shown });
     });
     return () => abort.abort();
   }, [display, state.busy]);

@@ -8,9 +8,12 @@ type Played = Pick<PlayResponse, "incident" | "roundWinMinor" | "roundWinFractio
   freeRound?: { roundCappedMinor: bigint } | undefined;
 };
 
-/** Names the bonus feature of a screen, or counts its spins. */
-export function describeFeature({ counter, feature }: Presentation, rules: Rules | undefined): string {
-  return counter ? t(counter.of, { count: counter.left }) : (rules?.features.get(feature) ?? feature);
+/** Returns the game's name for a step's feature, in the player's language if the rules have it. */
+export const featureNameOf = ({ feature }: Presentation, rules?: Rules) => rules?.features.get(feature) ?? feature;
+
+/** Counts the spins of a step's feature, or else names it. */
+export function describeFeature(shown: Presentation, rules: Rules | undefined): string {
+  return shown.counter ? t(shown.counter.of, { count: shown.counter.left }) : featureNameOf(shown, rules);
 }
 
 export function describePrize(

@@ -4,7 +4,8 @@ import { actionsOf, costOf, exactCostOf } from "@edgereel/client/page";
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { hueOf, rolesOf, sampleOf } from "../screen/symbols";
-import { ScreenView, WinList } from "../screen/view";
+import { Meters, ScreenView, WinList } from "../screen/view";
+import { useAnteConsent } from "./ante";
 import { Banner, useBonus } from "./bonus";
 import { AutoplayDialog, PurchaseDialog } from "./confirm";
 import { Trouble } from "./connection";
@@ -70,7 +71,8 @@ export function Slot(props: Props) {
   const cost = exactCostOf(game, wager);
   const price = round || wager.grantId || cost === wager.stakeMinor ? "" : money(cost);
   const notice = useNotice(state, session, controls, { wager, cost }, () => setPanel("history"));
-  const covered = Boolean(panel || notice);
+  const anteDialog = useAnteConsent(state, controls, { wager, cost, open: Boolean(round) }, rules);
+  const covered = Boolean(panel || notice || anteDialog);
   const dropStrayClick = useStrayClickFilter(covered);
   const buttons = useRef<HTMLDivElement>(null);
   const focus = (selector: string) => buttons.current?.querySelector<HTMLElement>(selector)?.focus();
@@ -141,6 +143,7 @@ export function Slot(props: Props) {
   const [jackpot, latest] = [state.jackpotOf(game), display.steps.at(-1)];
   const prize = display.text ? latest?.jackpot : undefined;
   const look = { won: display.won, money, names: rules?.symbols };
+  const feature = display.text && display.shown && describeFeature(display.shown, rules);
   const mayGamble = actionsOf(game, round).some(({ name }) => name === "gamble");
   const hasFree = Boolean(wager.grantId) || (controls.freeRoundsPostponed && freeLeft > 0);
   return (
@@ -159,8 +162,15 @@ export function Slot(props: Props) {
       <div class="machine">
         {jackpot && <PotBar state={state} jackpot={jackpot} free={Boolean(wager.grantId)} />}
         {display.bonus && (
-          <Banner shown={display.shown} open={latest?.roundOpen ?? true} mayGamble={mayGamble} money={money} />
+          <Banner
+            shown={display.shown}
+            rules={rules}
+            open={latest?.roundOpen ?? true}
+            mayGamble={mayGamble}
+            money={money}
+          />
         )}
+        <Meters shown={display.shown} rules={rules} />
         <ScreenView {...look} game={game.id} shown={display.shown} bonus={Boolean(display.bonus)} reels={display.reels}>
           {prize && display.won && latest?.costMinor && prize.prizeMinor > latest.costMinor ? (
             <Prize state={state} prize={prize} open={latest.roundOpen} />
@@ -172,7 +182,7 @@ export function Slot(props: Props) {
       <p role="status" class={display.won ? "outcome won" : "outcome"}>
         {round || spinBet || purchases.length > 0 ? display.text : t("noBets")}
         {/* Preact recreates empty text nodes on each render, which can make a screen reader repeat the result. */}
-        {display.text && display.shown?.feature ? <small> · {describeFeature(display.shown, rules)}</small> : null}
+        {feature ? <small> · {feature}</small> : null}
         {prize && <small class="with-prize"> {describePrize(prize, money, state.tierName)}</small>}
       </p>
       <p class="facts">
@@ -225,6 +235,7 @@ export function Slot(props: Props) {
       </div>
       <Trouble state={state} />
       {notice}
+      {!notice && !panel && anteDialog}
       {panel === "rules" && (
         <Dialog title={t("rules")} close={[t("close"), closePanel]}>
           <RulesText

@@ -56,8 +56,10 @@ export function t(key: TextKey, values: Record<string, string | number> = {}): s
       ? forms
       : (forms[new Intl.PluralRules(file?.language ?? "en").select(Number(values.count))] ?? forms.other);
   return directed(text).replace(/\{(\w+)\}/g, (_, name) => {
+    const given = values[name];
+    const grouped = name === "count" && Number(given) >= 1000;
+    const value = grouped ? Number(given).toLocaleString(language, { numberingSystem: "latn" }) : String(given);
     // An isolated value cannot change places with the words around it.
-    const value = String(values[name]);
     return rightToLeft.test(text + value) ? `\u2068${value}\u2069` : value;
   });
 }

@@ -7,10 +7,10 @@ import type { ComponentChildren } from "preact";
 import { useMemo, useState } from "preact/hooks";
 import { Facts } from "../common/facts";
 import { State } from "../common/parts";
-import { describeFeature, describePrize, outcomeOf } from "../play/outcome";
+import { describeFeature, describePrize, featureNameOf, outcomeOf } from "../play/outcome";
 import { language, t } from "../play/texts";
 import { readRound } from "../screen/presentation";
-import { ScreenView, WinList } from "../screen/view";
+import { Meters, ScreenView, WinList } from "../screen/view";
 import { describeCost, paymentOf } from "./money";
 
 const stepsPerPage = 24;
@@ -88,7 +88,7 @@ function Step({ round, money, rules, index }: Props & { rules: Rules | undefined
   const step = round.steps[index];
   const shown = useMemo(() => {
     const soFar = round.steps.slice(0, index + 1).map((earlier) => ({ ...earlier, stakeMinor }));
-    return readRound(game, soFar, money);
+    return readRound(game, soFar, true);
   }, [round.round, index]);
   if (!step) return null;
   const result = { ...step, incident: step.incident ? "incident" : "", freeRound: step };
@@ -96,6 +96,7 @@ function Step({ round, money, rules, index }: Props & { rules: Rules | undefined
   const { multiplier = 0 } = shown;
   const notes = [
     text,
+    shown.counter && featureNameOf(shown, rules),
     describeFeature(shown, rules),
     multiplier > 1 && t("multiplier", { multiplier }),
     describePrize(step.jackpot, money, ({ tier }) => step.tierName || tier),
@@ -108,6 +109,7 @@ function Step({ round, money, rules, index }: Props & { rules: Rules | undefined
     return (
       <figure key={n}>
         <ScreenView game={game} bonus={index > 0} {...view} />
+        {n === count - 1 && <Meters shown={shown} rules={rules} />}
         <WinList {...view} />
         <figcaption>
           <b>{t("step", { number: count > 1 ? `${index + 1}.${n + 1}` : index + 1 })}</b>{" "}

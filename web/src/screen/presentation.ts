@@ -1,11 +1,11 @@
 // Parses a presentation record (games/README.md).
 
-import { type Amount, amountOf, fractionsOf, scaleAmount } from "@edgereel/client/page";
-import { lock_pays_x as emberX, plans as vaultPlans } from "../../../games/ember-vault/design.json";
+import { type Amount, scaleAmount } from "@edgereel/client/page";
 import { expand as lanternWildReel } from "../../../games/lantern-ways/design.json";
+import { embersOf, fullVaultXOf, isVault, valueEmbers } from "./ember-vault";
 import { countOf, type Fields, fieldsOf, listOf, wordOf } from "./fields";
 import { familyOf, type Roles, rolesOf } from "./symbols";
-import { type Cell, cellsOf, type Grid, readCells, readWin, type Win } from "./wins";
+import { type Grid, readMarks, readWin, type Win } from "./wins";
 
 export interface Screen {
   grid: Grid;
@@ -13,17 +13,30 @@ export interface Screen {
   roles: Roles;
   /** The reel that is wild as a whole. */
   wildReel?: number;
-  /** The values of held symbols, keyed by "reel,row". */
-  captions?: Map<string, string>;
+  /** The values of money symbols, keyed by "reel,row". */
+  values?: Map<string, Amount>;
   /** The multipliers of symbols, such as "×3", with the same keys. */
   multipliers?: Map<string, string>;
+  /** The keys of the cells that stay in place during the next step. */
+  held?: Set<string>;
+  /** The number of ways to win, or 0. */
+  ways?: number;
+  /** The reels whose row 0 is one sideways reel. */
+  topReel?: [first: number, last: number] | undefined;
+}
+
+export interface Meter {
+  name: string;
+  value: number;
+  /** It is 0 if the meter has no maximum. */
+  max: number;
 }
 
 export interface Presentation {
   screens: Screen[];
-  /** The status of a bonus feature, such as "7 free spins left". */
+  /** The game's own name for the active feature. */
   feature: string;
-  /** The count in `feature`, for a page that translates it. */
+  meters: Meter[];
   counter?: { of: "freeSpinsLeft" | "respinsLeft"; left: number } | undefined;
   multiplier?: number;
   /** The amount, or the range of free spins, that a gamble would put at risk. */
@@ -31,13 +44,10 @@ export interface Presentation {
   spinsAtRisk?: string | undefined;
   /** Whether the game's maximum win has cut the listed wins. */
   limited?: boolean;
-  /** Whether the screen holds symbols whose values were won in earlier steps. */
-  holds: boolean;
-  /** The step's win, and the multiple of the stake in it that a full vault has paid. */
-  win?: Amount | undefined;
-  fullVaultX?: number | undefined;
+  /** In Ember Vault's feature: the step's win, and the multiple of the stake in it that a full vault has paid. */
+  vault?: { win: Amount | undefined; fullX: number } | undefined;
   /** That prize. Only `readRound` knows it. */
-  extraPrize?: Amount;
+  extraPrize?: Amount | undefined;
   /** The raw record, which is shown if the game has no grid. */
   text: string;
 }
@@ -51,6 +61,19 @@ function amountIn(value: unknown, { unitStake = 0n, stakeMinor = 0n }: Scale): A
   return (/^\d{1,19}$/.test(wordOf(value)) && scaleAmount(wordOf(value), { unitStake, stakeMinor })) || undefined;
 }
 
+function readTopReel(grid: Grid, field: unknown): Screen["topReel"] {
+  const [first, last] = listOf(field, 2);
+  if (typeof first !== "number" || typeof last !== "number" || first > last || !grid[first] || !grid[last]) return;
+  return grid.slice(first, last + 1).every(({ length }) => length > 0) ? [first, last] : undefined;
+}
+
+function readMeters(field: unknown): Meter[] {
+  return listOf(field, 6)
+    .map(fieldsOf)
+    .filter(({ name, value }) => wordOf(name) && (value === 0 || countOf(value)))
+    .map(({ name, value, max }) => ({ name: wordOf(name), value: countOf(value), max: countOf(max) }));
+}
+
 function readScreens(game: string, record: Fields, scale: Scale): Screen[] {
   const listed = listOf(record.wins ?? record.lines, 400).map(fieldsOf);
   const roles = rolesOf(game, record);
@@ -62,9 +85,11 @@ function readScreens(game: string, record: Fields, scale: Scale): Screen[] {
       const scatters = grid.flat().filter((symbol) => roles.get(symbol) === "scatter");
       wins.push({ symbol: scatters[0] ?? "scatter", count: scatters.length, win: record.scatter_win });
     }
-    const marked = readCells(grid, fields.multipliers).filter(([, , value]) => value > 1);
-    const multipliers = new Map(marked.map(([reel, row, value]) => [`${reel},${row}`, `×${value}`]));
-    const screen = { grid, roles, wildReel, multipliers };
+    const multipliers = readMarks(grid, fields.multipliers, (value) => countOf(value) > 1 && `×${countOf(value)}`);
+    const values = readMarks(grid, fields.values, (value) => amountIn(value, scale));
+    const held = isVault(game, record) ? embersOf(grid) : new Set(readMarks(grid, record.held, () => true).keys());
+    const [ways, topReel] = [Math.floor(countOf(fields.ways)), readTopReel(grid, record.top_reel)];
+    const screen = { grid, roles, wildReel, multipliers, values, held, ways, topReel };
     return { ...screen, wins: wins.map((win) => readWin(game, screen, win, amountIn(win.win, scale))) };
   });
 }
@@ -75,27 +100,22 @@ export function readPresentation(game: string, bytes: Uint8Array, scale: Scale =
   try {
     record = fieldsOf(JSON.parse(text));
   } catch {
-    return { screens: [], feature: "", holds: false, text };
+    return { screens: [], feature: "", meters: [], text };
   }
-  const left = (n: unknown, what: string) =>
-    typeof n === "number" && n > 0 ? `${n} ${what}${n > 1 ? "s" : ""} left` : "";
   const counter = <T extends string>(n: unknown, of: T) =>
     typeof n === "number" && n > 0 ? { of, left: n } : undefined;
-  const feature =
-    left(record.free_spins_left, "free spin") || left(record.respins_left, "respin") || wordOf(record.feature);
   // Storm Peak gambles free spins, and lists the spins of each plan in the feature's name.
   const plans = game === "storm-peak" ? wordOf(record.feature).match(/\d+/g)?.map(Number) : undefined;
   return {
     screens: readScreens(game, record, scale).filter(({ grid }) => grid.flat().length > 0),
-    feature,
+    feature: wordOf(record.feature),
+    meters: readMeters(record.meters),
     counter: counter(record.free_spins_left, "freeSpinsLeft") ?? counter(record.respins_left, "respinsLeft"),
     multiplier: countOf(record.multiplier),
     atRisk: amountIn(record.at_risk, scale),
     spinsAtRisk: plans && `${Math.min(...plans)}–${Math.max(...plans)}`,
     limited: record.limit_reached === true,
-    holds: record.feature === "vault",
-    win: amountIn(record.win, scale),
-    fullVaultX: record.full && game === "ember-vault" ? vaultPlans.find(({ name }) => name === record.plan)?.full_x : 0,
+    vault: isVault(game, record) ? { win: amountIn(record.win, scale), fullX: fullVaultXOf(record) } : undefined,
     text,
   };
 }
@@ -105,11 +125,8 @@ export interface ShownStep extends Scale {
   readonly presentation: Uint8Array;
 }
 
-/**
- * Returns the presentation of the last of a round's steps. Ember Vault pays each ember once, when it lands, so the
- * values of held embers come from the earlier steps. Pass `format` only if `steps` begins with the first one.
- */
-export function readRound(game: string, steps: readonly ShownStep[], format?: (minor: Amount) => string): Presentation {
+/** Returns the presentation of the last of a round's steps. `whole` says that they begin with the first one. */
+export function readRound(game: string, steps: readonly ShownStep[], whole = false): Presentation {
   const read = (step?: ShownStep) => readPresentation(game, step?.presentation ?? new Uint8Array(), step);
   const shown = read(steps.at(-1));
   const unitStake = steps.at(-1)?.unitStake;
@@ -120,32 +137,7 @@ export function readRound(game: string, steps: readonly ShownStep[], format?: (m
     const kept = steps.flatMap((step) => read(step).screens).at(-1);
     return { ...shown, screens: kept ? [{ ...kept, wins: [] }] : [] };
   }
-  if (!screen || !shown.holds || !format) return shown;
-  const captions = new Map<string, string>();
-  let stake = 0n;
-  for (const step of steps.map(read)) {
-    const grid = step.screens[0]?.grid ?? [];
-    const landed = cellsOf(grid, (symbol) => symbol === "ember").filter((cell) => !captions.has(String(cell)));
-    if (landed.length === 0) continue;
-    const prize = stake * BigInt(step.fullVaultX ?? 0);
-    const value = (fractionsOf(step.win ?? 0n) - prize) / BigInt(landed.length);
-    stake ||= value / BigInt(emberX);
-    for (const cell of landed) captions.set(String(cell), format(amountOf(0n, value)));
-    if (prize) shown.extraPrize = amountOf(0n, prize);
-  }
-  screen.captions = captions;
-  return shown;
-}
-
-/** Describes a screen for screen readers. */
-export function describe(
-  { grid, captions, multipliers }: Screen,
-  reelWord: string,
-  names?: ReadonlyMap<string, string>,
-): string {
-  const cell = (symbol: string, at: Cell) =>
-    `${names?.get(symbol) ?? symbol} ${captions?.get(String(at)) ?? multipliers?.get(String(at)) ?? ""}`.trim();
-  return grid
-    .map((reel, i) => `${reelWord} ${i + 1}: ${reel.map((s, row) => cell(s, [i, row])).join(", ")}.`)
-    .join(" ");
+  if (!screen || !shown.vault || !whole) return shown;
+  const { values, extraPrize } = valueEmbers(steps.map(read));
+  return { ...shown, screens: [{ ...screen, values }], extraPrize };
 }

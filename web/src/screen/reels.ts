@@ -1,8 +1,9 @@
 import type { Amount } from "@edgereel/client/page";
 import { t } from "../play/texts";
-import { drawCabinet, drawWins, indentOf, type Layout, layoutOf } from "./cabinet";
+import { areaOf, type Band, bandsOf, rowsOf } from "./bands";
+import { drawCabinet, drawHeader, drawWins, type Layout, layoutOf } from "./cabinet";
 import type { Screen } from "./presentation";
-import { drawSprite, type Pen } from "./sprite";
+import { drawSprite, type Pen, type Sprite } from "./sprite";
 import { hueOf, rolesOf, sampleOf, symbolsOf } from "./symbols";
 
 /** The first reel spins for at least leastSpinMS. Each following reel stops nextReelMS later. */
@@ -13,6 +14,8 @@ const landMS = 260;
 const fallMS = 900;
 const cellsPerMS = 0.012;
 const mostSprites = 200;
+/** The height of the plate with the number of ways, in CSS pixels. */
+const headerHeight = 20;
 
 const pause = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
 
@@ -22,6 +25,8 @@ export interface Style {
   /** The symbols' names in the player's language. */
   names?: ReadonlyMap<string, string> | undefined;
 }
+
+type Marks = Partial<Pick<Sprite, "ribbon" | "value" | "held">>;
 
 /** Draws reels on a canvas. It requests animation frames only while the reels move. */
 export class Reels {
@@ -37,7 +42,7 @@ export class Reels {
   #strip: string[];
   /** The screen whose held symbols stay in place during a respin. */
   #held: Screen | undefined;
-  /** The last cascade: when it began, and which rows of each reel survived it. */
+  /** The last cascade: when it began, and which cells of each band survived it. */
   #fall = { atMS: -Infinity, kept: [] as number[][] };
   #won = false;
   #beganMS = 0;
@@ -71,7 +76,7 @@ export class Reels {
   /** Starts the reels. If the step continues a round, held symbols do not move. */
   spin(continues: boolean): void {
     this.#screen = { ...this.#screen, wins: [] };
-    this.#held = continues && this.#screen.captions ? this.#screen : undefined;
+    this.#held = continues && this.#screen.held?.size ? this.#screen : undefined;
     const known = this.#high.length > 0 && !this.#held;
     this.#strip = known ? symbolsOf(this.#game) : [...new Set(this.#screen.grid.flat())];
     this.#beganMS = performance.now();
@@ -93,7 +98,9 @@ export class Reels {
     for (const screen of falls) {
       await pause(fallMS);
       const gone = new Set(this.#screen.wins.flatMap(({ cells }) => cells.map(String)));
-      const kept = this.#screen.grid.map((rows, reel) => [...rows.keys()].filter((row) => !gone.has(`${reel},${row}`)));
+      const kept = bandsOf(this.#screen).map(({ cells }) =>
+        [...cells.keys()].filter((n) => !gone.has(String(cells[n]))),
+      );
       if (!this.#still.matches) this.#fall = { atMS: performance.now(), kept };
       this.show(screen, won);
     }
@@ -119,65 +126,73 @@ export class Reels {
       Object.assign(canvas, { width, height });
       this.#sprites.clear();
     }
-    const { grid } = this.#screen;
-    const layout = layoutOf(canvas, grid.length, Math.max(...grid.map((reel) => reel.length)));
+    const { grid, ways } = this.#screen;
+    const [bands, hue] = [bandsOf(this.#screen), hueOf(this.#game, this.#style.bonus)];
+    const header = ways ? headerHeight * devicePixelRatio : 0;
+    const layout = layoutOf(canvas, grid.length, rowsOf(this.#screen), header);
+    const spinning = nowMS < this.#stopMS + nextReelMS * (grid.length - 1);
     pen.clearRect(0, 0, width, height);
     pen.save();
     pen.translate(layout.left, layout.top);
-    drawCabinet(pen, layout, grid, hueOf(this.#game, this.#style.bonus));
-    pen.beginPath();
-    pen.rect(0, 0, layout.width * layout.reels, layout.height * layout.rows);
-    pen.clip();
-    for (const [reel, symbols] of grid.entries()) {
+    if (ways) drawHeader(pen, layout, spinning ? "…" : t("ways", { count: ways }), header, hue);
+    drawCabinet(pen, layout, bands, hue);
+    for (const [n, band] of bands.entries()) {
+      const [x, y, across, down] = areaOf(band);
       pen.save();
-      pen.translate(0, Math.round(indentOf(layout, symbols) * layout.height));
       pen.beginPath();
-      pen.rect(reel * layout.width, 0, layout.width, symbols.length * layout.height);
+      pen.rect(x * layout.width, Math.round(y * layout.height), across * layout.width, down * layout.height);
       pen.clip();
-      this.#drawReel(pen, layout, reel, nowMS);
+      this.#drawBand(pen, layout, band, this.#fall.kept[n] ?? [], nowMS);
       pen.restore();
     }
-    if (nowMS < Math.max(this.#stopMS + nextReelMS * (grid.length - 1), this.#fall.atMS + landMS)) this.#redraw();
+    if (spinning || nowMS < this.#fall.atMS + landMS) this.#redraw();
     else drawWins(pen, layout, this.#screen, this.#won, this.#style.money);
     pen.restore();
   }
 
-  #drawReel(pen: Pen, layout: Layout, reel: number, nowMS: number): void {
-    const { grid, captions, multipliers, roles, wildReel } = this.#screen;
-    const symbols = grid[reel] ?? [];
-    const put = (symbol: string, row: number, ribbon?: string) =>
-      pen.drawImage(this.#sprite(symbol, ribbon, layout), reel * layout.width, Math.round(row * layout.height));
+  #drawBand(pen: Pen, layout: Layout, { cells, start, step }: Band, kept: number[], nowMS: number): void {
+    const { grid, roles, wildReel } = this.#screen;
+    const symbols = cells.map(([reel, row]) => grid[reel]?.[row] ?? "");
+    const put = (symbol: string, at: number, marks?: Marks) => {
+      const [x, y] = [(start[0] + at * step[0]) * layout.width, (start[1] + at * step[1]) * layout.height];
+      pen.drawImage(this.#sprite(symbol, layout, marks), Math.round(x), Math.round(y));
+    };
+    const [reel] = start;
     const leftMS = this.#stopMS + nextReelMS * reel - nowMS;
     if (leftMS <= 0) {
       const wild = reel === wildReel && symbols.find((symbol) => roles.get(symbol) === "wild");
-      const kept = this.#fall.kept[reel] ?? [];
       const remaining = Math.max(0, 1 - ((nowMS - this.#fall.atMS) / landMS) ** 2);
-      for (const [row, symbol] of symbols.entries()) {
-        const above = row - (symbols.length - kept.length);
-        const caption = captions?.get(`${reel},${row}`) ?? multipliers?.get(`${reel},${row}`);
-        const ribbon = reel === wildReel ? t("wild").toUpperCase() : caption;
-        put(wild && !roles.has(symbol) ? wild : symbol, row + ((kept[above] ?? above) - row) * remaining, ribbon);
+      for (const [n, symbol] of symbols.entries()) {
+        const above = n - (symbols.length - kept.length);
+        const marks = this.#marksOf(this.#screen, String(cells[n]));
+        if (reel === wildReel) marks.ribbon = t("wild").toUpperCase();
+        put(wild && !roles.has(symbol) ? wild : symbol, n + ((kept[above] ?? above) - n) * remaining, marks);
       }
       return;
     }
     const landing = leftMS < landMS;
     const shift = landing ? (-cellsPerMS * leftMS ** 2) / (2 * landMS) : nowMS * cellsPerMS + reel * 2.4;
-    pen.globalAlpha = this.#held ? 0.35 : 1;
-    for (let at = Math.floor(-shift); at + shift < layout.rows; at++) {
+    const earlier = this.#held;
+    pen.globalAlpha = earlier ? 0.35 : 1;
+    for (let at = Math.floor(-shift); at + shift < cells.length; at++) {
       put((landing ? symbols[at] : undefined) ?? this.#strip[Math.abs(at) % this.#strip.length] ?? "", at + shift);
     }
     pen.globalAlpha = 1;
-    for (const [row, symbol] of this.#held?.grid[reel]?.entries() ?? []) {
-      const value = this.#held?.captions?.get(`${reel},${row}`);
-      if (value) put(symbol, row, value);
+    for (const [n, [x, y]] of cells.entries()) {
+      if (earlier?.held?.has(`${x},${y}`)) put(earlier.grid[x]?.[y] ?? "", n, this.#marksOf(earlier, `${x},${y}`));
     }
   }
 
-  #sprite(symbol: string, text: string | undefined, { width, height }: Layout): HTMLCanvasElement {
+  #marksOf({ values, multipliers, held }: Screen, cell: string): Marks {
+    const value = values?.get(cell);
+    return { ribbon: multipliers?.get(cell), value: value ? this.#style.money(value) : "", held: held?.has(cell) };
+  }
+
+  #sprite(symbol: string, { width, height }: Layout, marks?: Marks): HTMLCanvasElement {
     const role = this.#screen.roles.get(symbol);
-    const ribbon = text ?? (role ? t(role).toUpperCase() : "");
+    const ribbon = marks?.ribbon ?? (role && !marks?.value ? t(role).toUpperCase() : "");
     const name = this.#style.names?.get(symbol) ?? symbol;
-    const sprite = { symbol, name, high: this.#high.includes(symbol), ribbon, width, height };
+    const sprite = { symbol, name, high: this.#high.includes(symbol), ...marks, ribbon, width, height };
     const key = JSON.stringify(sprite);
     const drawn = this.#sprites.get(key) ?? drawSprite(sprite);
     if (this.#sprites.size > mostSprites) this.#sprites.clear();

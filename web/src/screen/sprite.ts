@@ -1,5 +1,7 @@
 // Draws one symbol in a cell.
 
+import { mdiLock } from "@mdi/js";
+import { amountLinesOf } from "./amount-lines";
 import { lookOf, shade } from "./symbols";
 
 export type Pen = CanvasRenderingContext2D;
@@ -10,8 +12,11 @@ export interface Sprite {
   name: string;
   /** Whether the symbol is a valuable one, which gets a card. */
   high: boolean;
-  /** A word such as "Wild", or the value of a held symbol. */
+  /** A word such as "Wild", or a multiplier. */
   ribbon: string;
+  /** The formatted amount of a money symbol. */
+  value?: string;
+  held?: boolean;
   width: number;
   height: number;
 }
@@ -33,7 +38,7 @@ export function setFont(pen: Pen, size: number): void {
   Object.assign(pen, { font: `800 ${size}px system-ui, sans-serif`, textAlign: "center", textBaseline: "middle" });
 }
 
-export function drawSprite({ symbol, name, high, ribbon, width, height }: Sprite): HTMLCanvasElement {
+export function drawSprite({ symbol, name, high, ribbon, value, held, width, height }: Sprite): HTMLCanvasElement {
   const canvas = Object.assign(document.createElement("canvas"), { width, height });
   const pen = canvas.getContext("2d");
   if (!pen) return canvas;
@@ -43,8 +48,8 @@ export function drawSprite({ symbol, name, high, ribbon, width, height }: Sprite
   pen.setTransform(unit, 0, 0, unit, width / 2, height / 2);
   pen.lineJoin = "round";
   const { path, tint, generic } = lookOf(symbol);
-  const onCard = high || ribbon !== "";
-  if (onCard) drawCard(pen, tint, w, h, ribbon !== "");
+  const onCard = high || Boolean(ribbon || value || held);
+  if (onCard) drawCard(pen, tint, w, h, Boolean(ribbon || value));
   else {
     pen.fillStyle = path ? gradient(pen, -h / 2, h / 2, "#ffffff12", shade(tint, 50, 0.1)) : "#0006";
     pen.fill(box(0, 0, w, h, 10));
@@ -53,22 +58,58 @@ export function drawSprite({ symbol, name, high, ribbon, width, height }: Sprite
     Object.assign(pen, { strokeStyle: "#ffffff38", lineWidth: 1.5 });
     pen.stroke(box(0, 0, w, h, 10));
     pen.stroke(box(0, 0, 36, 36, 18));
-    return canvas;
   }
   const letters = generic && name.length <= 2 ? name : "";
-  const label = ribbon || (generic && !letters ? name : "");
-  const size = Math.min(onCard ? 78 : 82, h - (label ? 28 : 16));
+  const label = value || ribbon || (generic && !letters ? name : "");
+  const size = Math.min(onCard ? 78 : 82, h - (value ? 36 : label ? 28 : 16));
   pen.save();
-  pen.translate(0, label ? -10 : 0);
-  drawEmblem(pen, letters || new Path2D(path), tint, size, onCard);
+  pen.translate(0, value ? -14 : label ? -10 : 0);
+  if (path) drawEmblem(pen, letters || new Path2D(path), tint, size, onCard);
   pen.restore();
   const y = size / 2 + (h > 120 ? 8 : 1);
-  pen.fillStyle = gradient(pen, y - 11, y + 11, "#fff", shade(tint, 85));
-  if (ribbon) pen.fill(box(0, y, 94, 22, 6));
-  pen.fillStyle = ribbon ? shade(tint, 13) : "#fff";
-  setFont(pen, ribbon ? 17 : 14);
-  pen.fillText(label, 0, y + 1, 84);
+  if (held) drawLock(pen, w, h);
+  if (value) drawValue(pen, value, tint, w, Math.min(h / 2, y + 14));
+  if (value && ribbon) drawPlate(pen, [ribbon], tint, 36, 17, 24 - h / 2, 18 - w / 2);
+  else if (ribbon) drawPlate(pen, [ribbon], tint, 94, 17, y + 11);
+  else if (!value) {
+    pen.fillStyle = "#fff";
+    setFont(pen, 14);
+    pen.fillText(label, 0, y + 1, 84);
+  }
   return canvas;
+}
+
+/** Writes lines of text on a pale plate whose lower edge is at `bottom`. */
+function drawPlate(pen: Pen, lines: string[], tint: string, width: number, size: number, bottom: number, x = 0): void {
+  const height = lines.length * size + 5;
+  pen.fillStyle = gradient(pen, bottom - height, bottom, "#fff", shade(tint, 85));
+  pen.fill(box(x, bottom - height / 2, width, height, 6));
+  pen.fillStyle = shade(tint, 13);
+  setFont(pen, size);
+  for (const [n, line] of lines.entries()) pen.fillText(line, x, bottom - height + 3.5 + (n + 0.5) * size, width - 8);
+}
+
+/** Writes an amount in the first form that fits the cell at a readable size, or else squeezes the narrowest one. */
+function drawValue(pen: Pen, value: string, tint: string, w: number, bottom: number): void {
+  const [smallest, largest] = [18, 24];
+  setFont(pen, 100);
+  const sizeOf = (lines: string[]) => (100 * (w - 8)) / Math.max(...lines.map((line) => pen.measureText(line).width));
+  const forms = amountLinesOf(value);
+  const lines = forms.find((form) => sizeOf(form) >= smallest) ?? forms.at(-1) ?? [];
+  drawPlate(pen, lines, tint, w, Math.max(smallest, Math.min(largest, sizeOf(lines))), bottom);
+}
+
+/** Marks a held symbol with a white frame and a padlock. */
+function drawLock(pen: Pen, w: number, h: number): void {
+  pen.save();
+  Object.assign(pen, { strokeStyle: "#fff", fillStyle: "#fff", lineWidth: 4 });
+  pen.stroke(box(0, 0, w, h, 10));
+  pen.translate(w / 2 - 22, -h / 2);
+  pen.fill(box(11, 11, 24, 24, 8));
+  pen.fillStyle = "#10162b";
+  pen.transform(0.75, 0, 0, 0.75, 2, 2);
+  pen.fill(new Path2D(mdiLock));
+  pen.restore();
 }
 
 function drawCard(pen: Pen, tint: string, w: number, h: number, rays: boolean): void {

@@ -1,9 +1,11 @@
+import type { Rules } from "@edgereel/client/game";
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
 import { t } from "../play/texts";
 import { colourOf } from "./cabinet";
+import { describe } from "./describe";
 import { Icon } from "./icon";
-import { describe, type Presentation } from "./presentation";
+import type { Presentation } from "./presentation";
 import { Reels, type Style } from "./reels";
 import "./screen.css";
 
@@ -37,7 +39,7 @@ export function ScreenView({ game, shown, won, reels: shared, children, ...style
         ref={canvas}
         hidden={shown && !screen}
         role="img"
-        aria-label={screen ? describe(screen, t("reel"), style.names) : t("reels")}
+        aria-label={screen ? describe(screen, style) : t("reels")}
       />
       {shown && !screen && <pre>{shown.text.slice(0, 1000)}</pre>}
       {children}
@@ -45,12 +47,29 @@ export function ScreenView({ game, shown, won, reels: shared, children, ...style
   );
 }
 
+/** Shows a step's meters. The rules can name one as they name a feature or a symbol. */
+export function Meters({ shown, rules }: Pick<Props, "shown"> & { rules: Rules | undefined }) {
+  if (!shown?.meters.length) return null;
+  return (
+    <ul class="meters" aria-label={t("meters")}>
+      {shown.meters.map(({ name, value, max }, n) => (
+        <li key={n}>
+          <bdi>{rules?.features.get(name) ?? rules?.symbols.get(name) ?? name}</bdi>{" "}
+          {max > 0 && <meter value={value} max={max} aria-hidden="true" />}
+          <b>{max > 0 ? t("meterValue", { value, max }) : value}</b>
+        </li>
+      ))}
+    </ul>
+  );
+}
+
 /** Lists what each line, way or group of symbols paid in a step. */
 export function WinList({ shown, won, money, names }: Pick<Props, "shown" | "won" | "money" | "names">) {
   const items = (shown?.screens ?? []).flatMap(({ wins }, screen) =>
-    wins.map(({ symbol, count, line, ways, multiplier, amount }, n) => {
+    wins.map(({ symbol, count, line, ways, multiplier, amount, collects }, n) => {
       const name = names?.get(symbol) ?? symbol;
       const parts = [
+        collects && t("collected"),
         line && t("line", { number: line }),
         ways && t("ways", { count: ways }),
         count ? `${count} ${name}` : name,

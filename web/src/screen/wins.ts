@@ -22,6 +22,8 @@ export interface Win {
   cells: Cell[];
   /** Whether the cells are drawn as a payline. */
   connected: boolean;
+  /** Whether it pays the values of money symbols. */
+  collects: boolean;
 }
 
 /** The paylines of the reference games, whose records identify a line only by its number. */
@@ -36,12 +38,22 @@ export function cellsOf(grid: Grid, matches: (symbol: string, reel: number) => b
 }
 
 /** Reads a list of [reel, row] or [reel, row, value], and drops what is not on the grid. */
-export function readCells(grid: Grid, list: unknown): [...Cell, value: number][] {
-  return listOf(list, 128).flatMap((entry): [...Cell, number][] => {
+function readCells(grid: Grid, list: unknown): [...Cell, value: unknown][] {
+  return listOf(list, 128).flatMap((entry): [...Cell, unknown][] => {
     const [reel, row, value] = listOf(entry, 3);
     const onGrid = typeof reel === "number" && typeof row === "number" && grid[reel]?.[row] !== undefined;
-    return onGrid ? [[reel, row, countOf(value)]] : [];
+    return onGrid ? [[reel, row, value]] : [];
   });
+}
+
+/** Reads such a list into a map with keys of the form "reel,row". It drops the values that `read` does not accept. */
+export function readMarks<T>(grid: Grid, list: unknown, read: (value: unknown) => T | false | undefined) {
+  const marks = new Map<string, T>();
+  for (const [reel, row, value] of readCells(grid, list)) {
+    const mark = read(value);
+    if (mark) marks.set(`${reel},${row}`, mark);
+  }
+  return marks;
 }
 
 export function readWin(
@@ -64,5 +76,6 @@ export function readWin(
     ? cellsOf(grid, () => true).filter(([reel, row]) => wordOf(rows[reel]) === String(row))
     : cellsOf(grid, takesPart);
   const cells = listed.length > 0 ? listed : found;
-  return { symbol, count, line, ways, multiplier: countOf(win.multiplier), amount, cells, connected };
+  const collects = win.kind === "collect";
+  return { symbol, count, line, ways, multiplier: countOf(win.multiplier), amount, cells, connected, collects };
 }
