@@ -63,6 +63,8 @@ type modeState struct {
 	tally   *tally             // final simulation results, or nil if not simulated
 	sheetSD float64            // standard deviation of the PAR sheet's distribution, or 0
 	played  []*playedBlock     // next blocks of the current run
+	largest string             // script of the largest simulated win, once it has been needed
+	found   foundRound         // the largest win of the search, if there was one
 	plan    *turnPlan          // of the bound's current turn, or nil
 
 	// These fields serve the estimate.
@@ -154,7 +156,7 @@ func (c *checker) stages(ctx context.Context) error {
 	}
 	c.manifest()
 	c.sheet()
-	for _, stage := range []func(context.Context) error{c.determinism, c.openingChoice, c.advice, c.stakes, c.presentations, c.fuzz, c.exact, c.simulate} {
+	for _, stage := range []func(context.Context) error{c.determinism, c.openingChoice, c.advice, c.stakes, c.presentations, c.fuzz, c.exact, c.simulate, c.searchLargestWins} {
 		c.done = 0
 		if err := stage(ctx); err != nil {
 			return err

@@ -56,8 +56,7 @@ func (c *checker) known(s *modeState, stakeMinor int64) []cell {
 	return slices.DeleteFunc(list, func(x cell) bool { return x.probability.Sign() == 0 })
 }
 
-// claims checks the PAR sheet's win ranges and top prize odds against the known
-// distribution of wins.
+// claims checks the PAR sheet's win ranges against the known distribution of wins.
 func (c *checker) claims(s *modeState, r *Mode) {
 	p := c.sheetMode(s)
 	if p == nil {
@@ -65,24 +64,11 @@ func (c *checker) claims(s *modeState, r *Mode) {
 	}
 	list := c.known(s, r.StakeMinor)
 	if len(list) == 0 {
-		if p.TopWinOneIn != "" {
-			c.add(StageFigures, "par-top-win-one-in", s.mode.Name, Unproved, []Figure{{"written", p.TopWinOneIn}},
-				"the PAR sheet says that the top prize of mode %q comes once in %s rounds, but there is no win distribution to check that against: add one to the sheet", s.mode.Name, p.TopWinOneIn)
-		}
 		return
 	}
-	top := list[len(list)-1]
-	oneIn, ok := decimal(p.TopWinOneIn)
 	sample := 0.0
 	if s.exact == nil {
 		sample = p.sampleSize()
-	}
-	// If the last entry is a range of wins or comes from a sample, the top prize may be
-	// rarer. In that case, check only that the sheet does not claim better odds than the
-	// entry allows.
-	chance := float(top.probability)
-	if top.single && sample == 0 || ok && float(oneIn) < 1/(chance+samplingError(chance, 1, sample)) {
-		c.claimed(s, "par-top-win-one-in", p.TopWinOneIn, 1/chance)
 	}
 	cost := big.NewRat(r.CostMinor, r.StakeMinor)
 	for i, x := range p.Wins {
@@ -281,7 +267,7 @@ func (c *checker) features(s *modeState, r *Mode, t *tally, sample float64, put 
 		}.sampled(n, sample, 1)
 		put(newFlag(
 			g.verdict(), "par-feature-one-in",
-			fmt.Sprintf("the PAR sheet says that the feature of mode %q triggers once in %s rounds, but %.0f of %.0f rounds took more than one step", s.mode.Name, p.FeatureOneIn, f.Rounds, n),
+			fmt.Sprintf("the PAR sheet says that the feature of mode %q triggers once in %s rounds, %s %.0f of %.0f rounds took more than one step", s.mode.Name, p.FeatureOneIn, conjunction(g.verdict()), f.Rounds, n),
 			[]Figure{{"written", p.FeatureOneIn}, {"rounds_with_more_steps", fmt.Sprintf("%.0f", f.Rounds)}},
 		))
 	}

@@ -81,6 +81,7 @@ const (
 	forExact
 	_
 	forOpeningChoice
+	forLargestWin
 )
 
 // collect records about the given number of sample steps across all modes. It plays in

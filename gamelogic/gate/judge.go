@@ -19,6 +19,7 @@ func (c *checker) judgeAll() {
 		c.againstSimulated(s)
 		c.proved(s)
 		c.deviationClaimed(s)
+		c.topOddsListed(s)
 		c.claims(s, r)
 		c.playerEdge(s)
 		r.HiddenDraws = s.hiddenDraws()
@@ -97,50 +98,6 @@ func (c *checker) sameDistribution(s *modeState, p *PARMode, r *Mode) {
 			return
 		}
 	}
-}
-
-// maxWin checks that the declared maximum win can be reached and cannot be exceeded.
-func (c *checker) maxWin(s *modeState, r *Mode) {
-	declared := new(big.Rat).SetInt64(s.mode.MaxWinX)
-	name := s.mode.Name
-	if s.exact != nil && s.exact.MaxWinAnyX != nil {
-		most := inStakes(s.exact.MaxWinAnyX, r.CostMinor, r.StakeMinor)
-		figures := []Figure{{"declared", fmt.Sprint(s.mode.MaxWinX)}, {"exact", most.FloatString(4)}}
-		whole := new(big.Int).Quo(new(big.Int).Add(most.Num(), new(big.Int).Sub(most.Denom(), big.NewInt(1))), most.Denom())
-		if whole.Cmp(big.NewInt(s.mode.MaxWinX)) < 0 {
-			c.add(StageFigures, "max-win", name, Fail, figures,
-				"mode %q declares a maximum of %d stakes that nobody can win: the largest possible win pays %s", name, s.mode.MaxWinX, most.FloatString(4))
-			return
-		}
-		if most.Cmp(declared) > 0 {
-			c.add(StageFigures, "max-win", name, Fail, figures,
-				"a round of mode %q can pay %s stakes, more than the declared maximum of %d: its last step would be an incident", name, most.FloatString(4), s.mode.MaxWinX)
-			return
-		}
-		c.add(StageFigures, "max-win", name, Pass, figures, "the greatest win of mode %q pays %s stakes, declared %d", name, most.FloatString(4), s.mode.MaxWinX)
-		return
-	}
-	if s.tally == nil {
-		return
-	}
-	figures := []Figure{{"declared", fmt.Sprint(s.mode.MaxWinX)}, {"seen", fmt.Sprintf("%.4f", r.Simulated.MaxWinX)}}
-	if p := c.sheetMode(s); p != nil {
-		// The PAR sheet's top win assumes the declared strategy. Other choices may win
-		// more, and a sample may have missed it.
-		below := func(top *big.Rat) bool {
-			return new(big.Rat).Add(top, big.NewRat(1, 1)).Cmp(declared) <= 0 && !c.offersChoice() && p.sampleSize() == 0
-		}
-		if top, ok := decimal(p.TopWinX); ok && (top.Cmp(declared) > 0 || below(top)) {
-			c.add(StageFigures, "max-win", name, Fail, figures, "mode %q declares a maximum of %d stakes, but the largest win in the PAR sheet pays %s", name, s.mode.MaxWinX, p.TopWinX)
-			return
-		}
-	}
-	if r.Simulated.MaxWinX+1 <= float64(s.mode.MaxWinX) {
-		c.add(StageFigures, "max-win", name, Warn, figures,
-			"mode %q declares a maximum of %d stakes, which is not proved to be reachable: the largest win in %d rounds pays %.4f", name, s.mode.MaxWinX, s.tally.Total.Rounds, r.Simulated.MaxWinX)
-		return
-	}
-	c.add(StageFigures, "max-win", name, Pass, figures, "the largest observed win of mode %q pays %.4f stakes, within the declared maximum of %d", name, r.Simulated.MaxWinX, s.mode.MaxWinX)
 }
 
 // offersChoice reports whether the manifest could ever give the player a decision.

@@ -16,11 +16,14 @@ import (
 // MinSampledRounds were played.
 type Measurement struct {
 	// Figures keeps the manifest's RTP and hit frequency if they are within the 99.9%
-	// interval of the simulation, and has the simulated ones otherwise.
+	// interval of the simulation, and has the simulated ones otherwise. It has a top win only
+	// if a round paid max_win_x.
 	Figures PARMode
 	// RTP is the simulated RTP, and Half999 the distance to the upper end of that interval, which
 	// allows for prizes that did not occur.
 	RTP, Half999 float64
+	// LargestX is the largest simulated win, in stakes.
+	LargestX float64
 	// Precise is set if the simulation reached the precision that Check needs.
 	Precise bool
 	// Doubt says why the strategies may need review even after a longer simulation, or is empty.
@@ -81,6 +84,15 @@ func (c *checker) measurement(s *modeState) Measurement {
 		SD:           fmt.Sprintf("%.4f", t.SD),
 		Distribution: sampledPrizes(s.tally.Wins, s.report.StakeMinor), DistributionTotal: strconv.FormatUint(t.Rounds, 10),
 	}
+	oneIn := func(count float64) string { return fmt.Sprintf("%.3f", n/count) }
+	if features := s.tally.features().Rounds; features > 0 {
+		m.Figures.FeatureOneIn = oneIn(features)
+	}
+	stake, largest := s.report.StakeMinor, s.tally.largestWin()
+	m.LargestX = float64(largest) / float64(stake)
+	if largest%stake == 0 && largest/stake == mode.MaxWinX {
+		m.Figures.TopWinX, m.Figures.TopWinOneIn = strconv.FormatInt(mode.MaxWinX, 10), oneIn(float64(s.tally.Wins[largest]))
+	}
 	if s.Comparison == nil {
 		return m
 	}
@@ -132,7 +144,7 @@ func declaredIfWithin(declared string, simulated, low, high float64) string {
 }
 
 // sampledPrizes lists the wins with their counts. Wins within 5% of each other form one
-// range, which keeps a sheet to a few hundred entries.
+// range, which keeps a sheet to a few hundred entries. The largest win has an entry of its own.
 func sampledPrizes(counts map[int64]uint64, stakeMinor int64) (list []PARPrize) {
 	inStakes := func(winMinor int64) string {
 		r := big.NewRat(winMinor, stakeMinor)
@@ -143,7 +155,7 @@ func sampledPrizes(counts map[int64]uint64, stakeMinor int64) (list []PARPrize) 
 	}
 	for wins := sortedWins(counts); len(wins) > 0; {
 		size, rounds, sum := 0, uint64(0), 0.0
-		for ; size < len(wins) && wins[size]-wins[0] <= wins[0]/20; size++ {
+		for ; size < max(1, len(wins)-1) && wins[size]-wins[0] <= wins[0]/20; size++ {
 			rounds, sum = rounds+counts[wins[size]], sum+float64(counts[wins[size]])*float64(wins[size])
 		}
 		prize := PARPrize{WinX: inStakes(wins[0]), Weight: strconv.FormatUint(rounds, 10)}

@@ -24,8 +24,8 @@ func (c *checker) repeatFailures(ctx context.Context) {
 			continue
 		}
 		left--
-		// No round leads to a fuzzed step, and one that differs between stakes, engines or states need not trap.
-		if result.Stage != StageFuzz && !slices.Contains([]string{checkLevels, checkInterpreter, checkTiming}, result.Name) {
+		// No round leads to a fuzzed step, and one that differs between stakes, engines or states, or shows a cap, need not trap.
+		if result.Stage != StageFuzz && !slices.Contains([]string{checkLevels, checkInterpreter, checkTiming, checkMaxWin}, result.Name) {
 			script = proof.FailingRound(ctx, c.game, script)
 		}
 		switch {
@@ -44,22 +44,24 @@ func (c *checker) repeatLargestWins(ctx context.Context) error {
 		if c.cfg.Repeat == nil || c.r.BudgetSpent || s.tally == nil {
 			continue
 		}
-		best := s.tally.Runs[0]
-		for _, r := range s.tally.Runs {
-			if r.Result.Largest.WinMinor > best.Result.Largest.WinMinor {
-				best = r
-			}
-		}
-		if best.Result.Largest.WinMinor == 0 {
-			continue
-		}
-		script, err := best.Result.Largest.Script(ctx, c.game, c.simulateConfig(s, best))
+		script, err := c.largestScript(ctx, s)
 		if err != nil {
 			return err
 		}
-		s.report.Simulated.RepeatLargest = c.cfg.Repeat(script)
+		if script != "" {
+			s.report.Simulated.RepeatLargest = c.cfg.Repeat(script)
+		}
 	}
 	return context.Cause(ctx)
+}
+
+// largestScript returns the simulated round with the largest win, or "" if no round paid.
+func (c *checker) largestScript(ctx context.Context, s *modeState) (_ string, err error) {
+	best := slices.MaxFunc(s.tally.Runs, func(a, b *run) int { return compare(a.Result.Largest.WinMinor, b.Result.Largest.WinMinor) })
+	if s.largest == "" && best.Result.Largest.WinMinor > 0 {
+		s.largest, err = best.Result.Largest.Script(ctx, c.game, c.simulateConfig(s, best))
+	}
+	return s.largest, err
 }
 
 // withRound attaches the round that consists of the samples and a last step to that step's error.

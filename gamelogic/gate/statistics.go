@@ -103,6 +103,14 @@ func newFlag(verdict Verdict, name, detail string, figures []Figure) flag {
 	return flag{verdict: verdict, name: name, detail: detail, figures: figures}
 }
 
+// conjunction returns the word that joins a declared figure and the simulated one in a sentence.
+func conjunction(v Verdict) string {
+	if v == Pass {
+		return "and"
+	}
+	return "but"
+}
+
 func anyFlag(flags []flag, v Verdict) bool {
 	return slices.ContainsFunc(flags, func(f flag) bool { return f.verdict == v })
 }
@@ -148,7 +156,7 @@ func (c *checker) flags(s *modeState, t *tally) []flag {
 			}
 		}
 	}
-	return append([]flag{c.rtpFlag(s, t)}, flags...)
+	return slices.Concat([]flag{c.rtpFlag(s, t)}, flags, c.topOddsSimulated(s, t))
 }
 
 // rtpFlag tests the simulated RTP. Nothing in the sheet can make it pass an RTP that may

@@ -115,6 +115,14 @@ func (t *tally) again() (seeds []uint64) {
 // features returns the totals of all steps after the first in each round.
 func (t *tally) features() feature { return t.Curve[len(t.Curve)-1].Later }
 
+// largestWin returns the largest win of all runs, in minor units.
+func (t *tally) largestWin() (most int64) {
+	for win := range t.Wins {
+		most = max(most, win)
+	}
+	return most
+}
+
 // steps returns the number of steps played.
 func (t *tally) steps() uint64 { return t.Total.Rounds + uint64(t.features().Steps) }
 

@@ -27,6 +27,7 @@ func (c *checker) timing(ctx context.Context) error {
 	for _, s := range c.modes {
 		switch {
 		case s.report.HiddenDraws == "":
+		case s.exact == nil && s.Comparison == nil && !c.offersChoice(): // an unfinished simulation of a game without decisions
 		case s.report.HiddenDraws == drawsHarmless || c.noStateGains(s):
 			c.add(StageFigures, checkTiming, s.mode.Name, Pass, nil, "running times cannot help a player of mode %q, because knowing its draws gains nothing", s.mode.Name)
 		default:
