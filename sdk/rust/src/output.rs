@@ -356,11 +356,17 @@ impl Output<'_> {
         self.bytes.copy_within(self.at..self.at + n, to);
     }
 
-    /// Like `state`, but for a step whose presentation is already written.
+    /// Returns the bytes for the state of a step whose presentation is already written.
     #[inline(always)]
-    pub(crate) fn state_in_front<const N: usize>(&mut self, state: [u8; N]) {
-        self.bytes.copy_within(HEADER..self.at, HEADER + N);
-        self.bytes[HEADER..HEADER + N].copy_from_slice(&state);
-        (self.at, self.stop, self.state) = (self.at + N, self.stop + N, N);
+    pub(crate) fn state_in_front(&mut self, length: usize) -> &mut [u8] {
+        self.bytes.copy_within(HEADER..self.at, HEADER + length);
+        (self.at, self.stop, self.state) = (self.at + length, self.stop + length, length);
+        &mut self.bytes[HEADER..HEADER + length]
+    }
+
+    /// Removes what was written since a position, even if it did not fit.
+    #[inline(always)]
+    pub(crate) fn rewind(&mut self, position: usize) {
+        self.at = position;
     }
 }

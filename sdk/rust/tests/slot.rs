@@ -5,7 +5,7 @@ use edgereel::{paytable, play, Answer, Block, Draws, Game, Input, Output, Refusa
 
 paytable! {
     W "wild" Wild { 3: 70, 5: 900 }
-    X "joker" Wild {}
+    X "joker" Wild { 4: 70, 6: 2000 }
     S "star" Scatter { 3: 200 }
     A "a" { 2: 5, 3: 50, 4: 100, 5: 400, 9: 1000 }
     B "b" { 3: 20, 4: 70, 6: 100 }
@@ -61,19 +61,31 @@ impl Naive {
         best
     }
 
+    /// Returns the wild in some cells that pays most.
+    fn best_wild(&self, cells: &[Place], count: usize) -> Option<Symbol> {
+        [X, W].into_iter().filter(|&s| pay(s, count) > 0 && cells.iter().any(|&at| self.is(at, s))).max_by_key(|&s| pay(s, count))
+    }
+
+    fn counts(&self, win: &Found) -> bool {
+        win.0 > X || self.best_wild(&win.2, win.1) == Some(win.0)
+    }
+
     /// Follows every way on its own.
     fn ways(&self, symbol: Symbol) -> Found {
-        let (mut ways, mut cells, mut count) = (vec![1], vec![], 0);
-        loop {
-            let here = self.places(|at| at.0 == count && self.matches(at, symbol));
-            if here.is_empty() {
-                let real = cells.iter().any(|&at| self.is(at, symbol));
-                return (symbol, count, cells, real as i64 * pay(symbol, count) * ways.iter().sum::<i64>());
-            }
-            ways = ways.iter().flat_map(|way| here.iter().map(move |&(reel, row)| way * self.0[reel][row].1)).collect();
-            cells.extend(here);
+        let reels = (0..).map(|reel| self.places(|at| at.0 == reel && self.matches(at, symbol)));
+        let (mut ways, mut count) = (vec![vec![]], 0);
+        for here in reels.take_while(|here| !here.is_empty()) {
+            ways = ways.iter().flat_map(|way: &Vec<Place>| here.iter().map(|&at| [&way[..], &[at]].concat())).collect();
             count += 1;
         }
+        let is_wild = |way: &Vec<Place>| way.iter().all(|&at| self.matches(at, W));
+        if symbol > X && self.best_wild(&ways.concat(), count).is_some() {
+            ways.retain(|way| !is_wild(way));
+        }
+        let cells: std::collections::BTreeSet<Place> = ways.concat().into_iter().collect();
+        let real = cells.iter().any(|&at| self.is(at, symbol));
+        let weight: i64 = ways.iter().map(|way| way.iter().map(|&(reel, row)| self.0[reel][row].1).product::<i64>()).sum();
+        (symbol, count, cells.into_iter().collect(), real as i64 * pay(symbol, count) * weight)
     }
 
     fn cluster(&self, seed: Place, symbol: Symbol) -> Found {
@@ -103,7 +115,7 @@ fn same<const R: usize, const H: usize>(screen: &Screen<R, H>, got: impl Iterato
     got.len()
 }
 
-const PLAIN: [Symbol; 4] = [A, B, C, D];
+const PAYING: [Symbol; 6] = [W, X, A, B, C, D];
 
 fn compare<const R: usize, const H: usize>(screens: usize) {
     let (random, mut wins) = (&mut Random((R * 100 + H) as u64), [0; 4]);
@@ -123,13 +135,14 @@ fn compare<const R: usize, const H: usize>(screens: usize) {
             let lines = [0; 6].map(|_| heights.map(|height| random.draw(height as u32) as u8));
             wins[0] += same(&screen, screen.lines(&PAYTABLE, &lines), lines.iter().map(|line| naive.line(line)));
             if R * H <= 49 {
-                wins[1] += same(&screen, screen.ways(&PAYTABLE), PLAIN.into_iter().map(|s| naive.ways(s)));
+                wins[1] += same(&screen, screen.ways(&PAYTABLE), PAYING.into_iter().map(|s| naive.ways(s)).filter(|win| naive.counts(win)));
             }
-            let seeds = PLAIN.into_iter().flat_map(|s| naive.places(|at| naive.is(at, s)).into_iter().map(move |at| (at, s)));
+            let seeds = PAYING.into_iter().flat_map(|s| naive.places(|at| naive.is(at, s)).into_iter().map(move |at| (at, s)));
             let clusters: std::collections::BTreeSet<Found> = seeds.map(|(at, s)| naive.cluster(at, s)).collect();
-            wins[2] += same(&screen, screen.clusters(&PAYTABLE), clusters.into_iter());
-            let shown = PLAIN.into_iter().filter(|&s| !naive.places(|at| naive.is(at, s)).is_empty());
-            wins[3] += same(&screen, screen.anywhere(&PAYTABLE), shown.map(|s| naive.added(s, naive.places(|at| naive.matches(at, s)))));
+            wins[2] += same(&screen, screen.clusters(&PAYTABLE), clusters.into_iter().filter(|win| naive.counts(win)));
+            let shown = PAYING.into_iter().filter(|&s| !naive.places(|at| naive.is(at, s)).is_empty());
+            let anywhere = shown.map(|s| naive.added(s, naive.places(|at| naive.matches(at, s))));
+            wins[3] += same(&screen, screen.anywhere(&PAYTABLE), anywhere.filter(|win| naive.counts(win)));
             let (scatters, stars) = (screen.scatters(&PAYTABLE, S), naive.places(|at| naive.is(at, S)).len());
             assert_eq!((scatters.count as usize, scatters.amount()), (stars, pay(S, stars)));
 
@@ -157,6 +170,17 @@ fn evaluators_and_tumbles_agree_with_naive_ones() {
     compare::<8, 8>(10);
     compare::<9, 9>(6);
     compare::<16, 8>(3);
+}
+
+#[test]
+fn a_way_of_only_wilds_is_paid_once_if_wilds_pay() {
+    let mut symbols = [W, A, W, B, W, A].into_iter();
+    let screen = Screen::<3, 2>::fill([2; 3], |_| symbols.next().unwrap());
+    let wins = |table| screen.ways(table).map(|win| (win.symbol, win.kind, win.cells.count())).collect::<Vec<_>>();
+    assert_eq!(wins(&PAYTABLE), [(W, Kind::Ways(1), 3), (A, Kind::Ways(3), 5), (B, Kind::Ways(1), 3)]);
+    let mut unpaid = PAYTABLE;
+    unpaid.pays[W as usize] = &[];
+    assert_eq!(wins(&unpaid), [(A, Kind::Ways(4), 5), (B, Kind::Ways(2), 4)]);
 }
 
 #[test]

@@ -11,7 +11,7 @@ pub type Symbol = u8;
 pub enum Role {
     /// It pays by lines, ways, clusters or anywhere.
     Plain,
-    /// It stands for any plain symbol. Its own pays count only on lines.
+    /// It stands for any plain symbol. Its own pays count for wins of only wilds.
     Wild,
     /// It pays only through [`Screen::scatters`](super::Screen::scatters).
     Scatter,
@@ -40,14 +40,14 @@ impl<const N: usize> Paytable<N> {
         RulesTable(self, max_count as u32)
     }
 
-    /// Returns the plain symbols that pass a test, which is given the least count that pays. Testing
-    /// them all first avoids a branch for each.
+    /// Returns the symbols that have pays, are not scatters and pass a test, which is given the least
+    /// count that pays. Testing them all first avoids a branch for each.
     #[inline(always)]
     pub(super) fn candidates(&self, test: impl Fn(Symbol, u32) -> bool) -> impl Iterator<Item = Symbol> {
         assert!(N <= 64, "a paytable has at most 64 symbols");
         let mut left = 0u64;
         for symbol in 0..N {
-            if let (Role::Plain, Some(least)) = (self.roles[symbol], self.pays[symbol].first()) {
+            if let (Role::Plain | Role::Wild, Some(least)) = (self.roles[symbol], self.pays[symbol].first()) {
                 left |= (test(symbol as Symbol, least.0) as u64) << symbol;
             }
         }

@@ -149,6 +149,12 @@ impl<const REELS: usize, const ROWS: usize> Screen<REELS, ROWS> {
         &self.symbols[reel][..self.heights[reel]]
     }
 
+    /// Returns the number of ways, which is the product of the reels' heights.
+    #[inline(always)]
+    pub fn way_count(&self) -> u64 {
+        self.heights.iter().fold(1u64, |ways, &height| ways.saturating_mul(height as u64))
+    }
+
     /// Returns the cells that show a symbol.
     #[inline(always)]
     pub fn find(&self, symbol: Symbol) -> Cells {
@@ -182,6 +188,37 @@ impl<const REELS: usize, const ROWS: usize> Screen<REELS, ROWS> {
         self.has_multipliers |= multiplier > 0;
         let cell = Self::cell(reel, row).0;
         self.multiplied.0 = if multiplier > 1 { self.multiplied.0 | cell } else { self.multiplied.0 & !cell };
+    }
+
+    /// Puts a symbol into random cells that show another, until the screen has at least `count` of it.
+    /// It makes one draw for each cell that it changes.
+    pub fn top_up(&mut self, symbol: Symbol, count: u32, draws: &mut impl Draws) {
+        for _ in self.find(symbol).count()..count {
+            let others = Cells(Self::ALL & !(self.find(symbol) | self.find(NO_SYMBOL)).0);
+            assert!(!others.is_empty(), "top_up needs a count that fits on the screen");
+            if let Some((reel, row)) = Self::places(others).nth(draws.draw(others.count()) as usize) {
+                self.set(reel, row, symbol, 0);
+            }
+        }
+    }
+
+    /// Adds a cell above a reel.
+    #[inline(always)]
+    pub(super) fn add_row(&mut self, reel: usize, symbol: Symbol) {
+        assert!(self.heights[reel] < ROWS, "ROWS must include the row of the top reel");
+        self.heights[reel] += 1;
+        self.tumble_with(Self::cell(reel, self.heights[reel] - 1), |_| symbol);
+    }
+
+    /// Exchanges the symbols and multipliers of two cells.
+    #[inline(always)]
+    pub(super) fn swap(&mut self, a: (usize, usize), b: (usize, usize)) {
+        (self.symbols[a.0][a.1], self.symbols[b.0][b.1]) = (self.symbols[b.0][b.1], self.symbols[a.0][a.1]);
+        if self.has_multipliers {
+            for ((reel, row), multiplier) in [(a, self.multipliers[b.0][b.1]), (b, self.multipliers[a.0][a.1])] {
+                self.set(reel, row, self.symbols[reel][row], multiplier);
+            }
+        }
     }
 
     /// Returns a cell's multiplier, which is 1 if it has none.
@@ -235,15 +272,21 @@ impl<const REELS: usize, const ROWS: usize> Screen<REELS, ROWS> {
             }
         }
         if !self.multiplied.is_empty() {
-            let kept = Self::places(Cells(Self::ALL)).filter(|&(reel, row)| self.multipliers[reel][row] > 1);
-            self.multiplied = kept.fold(Cells(0), |cells, (reel, row)| cells | Self::cell(reel, row));
+            self.multiplied = Self::cells_if(|reel, row| self.multipliers[reel][row] > 1);
         }
+    }
+
+    /// Returns the cells whose reel and row pass a test.
+    #[inline(always)]
+    pub(super) fn cells_if(test: impl Fn(usize, usize) -> bool) -> Cells {
+        let passed = Self::places(Cells(Self::ALL)).filter(|&(reel, row)| test(reel, row));
+        passed.fold(Cells(0), |cells, (reel, row)| cells | Self::cell(reel, row))
     }
 }
 
 /// Moves everything above a row down by one, and puts a new value on top. Writing all rows avoids a branch.
 #[inline(always)]
-fn drop_into<T: Copy, const ROWS: usize>(reel: &mut [T; ROWS], gap: usize, new: T) {
+pub(super) fn drop_into<T: Copy, const ROWS: usize>(reel: &mut [T; ROWS], gap: usize, new: T) {
     for row in (1..ROWS).rev() {
         reel[row] = reel[row - (row <= gap) as usize];
     }

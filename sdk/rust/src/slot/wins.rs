@@ -57,11 +57,39 @@ impl<const REELS: usize, const ROWS: usize, const N: usize> Planes<REELS, ROWS, 
         }
         Cells(cells)
     }
+
+    /// Returns the wild in some cells that pays most for a count, or the first of those in the paytable.
+    /// If no wild has pays, the compiler removes this and all that depends on it.
+    #[inline(always)]
+    fn best_wild(&self, table: &Paytable<N>, count: u32, cells: Cells) -> Option<Symbol> {
+        let (mut wilds, mut best, mut most) = (0u64, None, 0);
+        for symbol in 0..N {
+            wilds |= (((table.roles[symbol] == Role::Wild) & !table.pays[symbol].is_empty()) as u64) << symbol;
+        }
+        while wilds != 0 {
+            let wild = wilds.trailing_zeros() as Symbol;
+            if table.pay(wild, count) > most && !(self.of(wild) & cells).is_empty() {
+                (best, most) = (Some(wild), table.pay(wild, count));
+            }
+            wilds &= wilds - 1;
+        }
+        best
+    }
+
+    /// Returns what a symbol pays for a win in some cells. Wilds of several kinds win once, as the best of them.
+    #[inline(always)]
+    fn pay(&self, table: &Paytable<N>, symbol: Symbol, count: u32, cells: Cells) -> u32 {
+        match self.best_wild(table, count, cells) {
+            Some(best) if best != symbol && table.roles[symbol as usize] == Role::Wild => 0,
+            _ => table.pay(symbol, count),
+        }
+    }
 }
 
 impl<const REELS: usize, const ROWS: usize> Screen<REELS, ROWS> {
     /// Returns each symbol's win on neighbouring reels from the left, in any rows. A cell with a
     /// multiplier counts as that many cells, so multipliers on different reels multiply.
+    /// If the ways of only wilds win the wild's own pay, they count for no other symbol.
     #[inline(always)]
     pub fn ways<'a, const N: usize>(&'a self, table: &'a Paytable<N>) -> impl Iterator<Item = Win> + 'a {
         let (shown, wilds) = self.sorted(table);
@@ -74,13 +102,34 @@ impl<const REELS: usize, const ROWS: usize> Screen<REELS, ROWS> {
             let (mut count, mut ways, mut cells, mut reel) = (0, 1u64, Cells(0), Self::FIRST_REEL);
             while (own | wilds).0 & reel != 0 {
                 let here = (own | wilds) & Cells(reel);
-                let further: u32 = Self::places(here & self.multiplied()).map(|(reel, row)| self.multiplier(reel, row) - 1).sum();
-                ways = ways.saturating_mul((here.count() + further) as u64);
+                ways = ways.saturating_mul(self.weight_in_ways(here));
                 (count, cells, reel) = (count + 1, cells | here, reel << ROWS & Self::ALL);
             }
-            let pay = if (cells & own).is_empty() { 0 } else { table.pay(symbol, count) };
+            let pay = if (cells & own).is_empty() { 0 } else { shown.pay(table, symbol, count, cells) };
+            if shown.best_wild(table, count, cells).is_some() && table.roles[symbol as usize] == Role::Plain {
+                (ways, cells) = self.without_ways_of_wilds(ways, count, cells, wilds);
+            }
             (pay > 0).then_some(Win { kind: Kind::Ways(ways), symbol, count, cells, pay, multiplier: 1 })
         })
+    }
+
+    /// Returns the number of cells, in which one with a multiplier counts as that many.
+    #[inline(always)]
+    fn weight_in_ways(&self, cells: Cells) -> u64 {
+        let further: u32 = Self::places(cells & self.multiplied()).map(|(reel, row)| self.multiplier(reel, row) - 1).sum();
+        (cells.count() + further) as u64
+    }
+
+    /// Removes the ways of only wilds from a win on `count` reels, and the wilds that are in no other way.
+    fn without_ways_of_wilds(&self, ways: u64, count: u32, cells: Cells, wilds: Cells) -> (u64, Cells) {
+        let (own, mut of_wilds, mut unused) = (cells.0 & !wilds.0, 1u64, 0);
+        for reel in (0..count as usize).map(|reel| Self::FIRST_REEL << (reel * ROWS)) {
+            of_wilds = of_wilds.saturating_mul(self.weight_in_ways(wilds & Cells(reel)));
+            if own & !reel == 0 {
+                unused |= wilds.0 & reel;
+            }
+        }
+        (if ways == u64::MAX { ways } else { ways - of_wilds }, Cells(cells.0 & !unused))
     }
 
     /// Returns the win of each group of a symbol and wilds that touch at their sides. A wild can be
@@ -107,7 +156,7 @@ impl<const REELS: usize, const ROWS: usize> Screen<REELS, ROWS> {
                 cluster |= Self::neighbours(cluster) & open;
             }
             open &= !cluster;
-            if let Some(win) = self.group(table, symbol, Cells(cluster)) {
+            if let Some(win) = self.group(table, &shown, symbol, Cells(cluster)) {
                 return Some(win);
             }
         })
@@ -120,7 +169,7 @@ impl<const REELS: usize, const ROWS: usize> Screen<REELS, ROWS> {
         let (shown, wilds) = self.sorted(table);
         table.candidates(move |symbol, least| (shown.of(symbol) | wilds).count() >= least).filter_map(move |symbol| {
             let own = shown.of(symbol);
-            self.group(table, symbol, own | wilds).filter(|_| !own.is_empty())
+            self.group(table, &shown, symbol, own | wilds).filter(|_| !own.is_empty())
         })
     }
 
@@ -133,8 +182,8 @@ impl<const REELS: usize, const ROWS: usize> Screen<REELS, ROWS> {
     }
 
     #[inline(always)]
-    fn group<const N: usize>(&self, table: &Paytable<N>, symbol: Symbol, cells: Cells) -> Option<Win> {
-        let pay = table.pay(symbol, cells.count());
+    fn group<const N: usize>(&self, table: &Paytable<N>, shown: &Planes<REELS, ROWS, N>, symbol: Symbol, cells: Cells) -> Option<Win> {
+        let pay = shown.pay(table, symbol, cells.count(), cells);
         (pay > 0).then(|| Win { kind: Kind::Group, symbol, count: cells.count(), cells, pay, multiplier: self.multiplier_of(cells) })
     }
 
