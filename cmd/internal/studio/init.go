@@ -21,7 +21,7 @@ var ErrUsage = errors.New("invalid argument")
 type Init struct {
 	Name     string `arg:"" help:"Id of the game, like owl-run."`
 	Lang     string `help:"Language: ${enum}." enum:"rust,assemblyscript,c,go" required:""`
-	Template string `help:"The game to start from: ${enum}. All but shells need --lang rust." enum:"shells,lines,ways,cluster" default:"shells"`
+	Template string `help:"The game to start from: ${enum}. All but shells need --lang rust." enum:"shells,lines,ways,cluster,hold" default:"shells"`
 	Dir      string `help:"Directory for the project, new or empty; default is NAME." placeholder:"D" type:"path"`
 	JSON     bool   `help:"Print JSON, see docs/cli-json.md."`
 }
@@ -39,7 +39,7 @@ func (*Init) Help() string {
 	return `Creates a project that is ready to build. It contains the kit for the language,
 a small game, its PAR sheet, and a README with the next commands. Nothing is
 downloaded. The directory must be new or empty. In Rust, --template starts from a
-complete slot with free spins, a feature buy and rules.
+complete slot with a bonus, a feature buy and rules.
 
 Examples:
   edgereel studio init --lang rust owl-run

@@ -54,7 +54,11 @@ func TestTemplates_PayWhatTheirSheetsSay(t *testing.T) {
 				if err != nil || math.Abs(r.RTP-declared) > 6*r.SD/math.Sqrt(float64(r.Rounds)) {
 					t.Fatalf("mode %s returns %f, the sheet says %s: %v", mode.Name, r.RTP, mode.RTP, err)
 				}
-				if b := r.Breakdown; b.RTP != r.RTP || len(b.Features) != 2-i || b.Unattributed > 0 {
+				features := 2
+				if mode.Name == "buy" && template != "hold" { // only that template's buy starts with a paid spin
+					features = 1
+				}
+				if b := r.Breakdown; b.RTP != r.RTP || len(b.Features) != features || b.Unattributed > 0 {
 					t.Errorf("mode %s: %+v", mode.Name, b)
 				}
 			}

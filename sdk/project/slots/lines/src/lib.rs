@@ -6,7 +6,7 @@
 pub mod maths;
 
 use edgereel::slot::{by_count, Round, Spin};
-use edgereel::{export_game, Answer, Draws, Game, Input, Output, Refusal};
+use edgereel::{export_game, with_constants, Answer, Draws, Game, Input, Output, Refusal};
 use maths::*;
 
 pub struct Slot;
@@ -14,12 +14,13 @@ pub struct Slot;
 export_game!(Slot);
 
 impl Game for Slot {
-    // `edgereel studio par` tells you each mode's rtp and hit_frequency. max_win_x is also in maths.rs.
-    const MANIFEST: &'static str = concat!(
+    // `edgereel studio par` tells you each mode's rtp and hit_frequency.
+    const MANIFEST: &'static str = with_constants!(
+        [MAX_WIN_X],
         r#"{"manifest":1,"id":"my-game","version":"0.1.0","name":"My Game","#,
         r#""max_draws":256,"max_state":16,"unit_stake":100,"modes":["#,
-        r#"{"id":0,"name":"base","cost_x100":100,"rtp":"0.961633","hit_frequency":"0.304540","max_win_x":1000},"#,
-        r#"{"id":1,"name":"buy","cost_x100":5300,"rtp":"0.964310","hit_frequency":"0.993595","max_win_x":1000}],"#,
+        r#"{"id":0,"name":"base","cost_x100":100,"rtp":"0.961633","hit_frequency":"0.304540","max_win_x":MAX_WIN_X},"#,
+        r#"{"id":1,"name":"buy","cost_x100":5300,"rtp":"0.964310","hit_frequency":"0.993595","max_win_x":MAX_WIN_X}],"#,
         r#""actions":[{"id":1,"name":"spin"}]}"#,
     );
 
