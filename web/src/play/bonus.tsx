@@ -56,7 +56,7 @@ export function Banner({ shown, rules, open, mayGamble, money }: BannerProps) {
   return (
     <p class="banner">
       {name && name.toLowerCase() !== title.toLowerCase() && (
-        <span class="feature">
+        <span>
           <bdi>{name}</bdi> ·{" "}
         </span>
       )}

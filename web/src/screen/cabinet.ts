@@ -95,7 +95,8 @@ export function drawWins(
   const size = Math.max(13 * unit, Math.min(22 * unit, 13 * devicePixelRatio));
   setFont(pen, size);
   for (const { cells, colour, amount } of coloured) {
-    const cell = cells.findLast((free) => winning.has(String(free)));
+    // On a money symbol, the amount would read as that symbol's value.
+    const cell = cells.findLast((free) => winning.has(String(free)) && !screen.values?.has(String(free)));
     if (!cell || !amount) continue;
     winning.delete(String(cell)); // a cell has space for one amount
     const [text, x, y] = [money(amount), middle(cell)[0], middle(cell)[1] - height / 2 + size * 0.85];

@@ -68,7 +68,7 @@ export function drawSprite({ symbol, name, high, ribbon, value, held, width, hei
   pen.restore();
   const y = size / 2 + (h > 120 ? 8 : 1);
   if (held) drawLock(pen, w, h);
-  if (value) drawValue(pen, value, tint, w, Math.min(h / 2, y + 14));
+  if (value) drawValue(pen, value, tint, w, Math.min(h / 2, y + 18));
   if (value && ribbon) drawPlate(pen, [ribbon], tint, 36, 17, 24 - h / 2, 18 - w / 2);
   else if (ribbon) drawPlate(pen, [ribbon], tint, 94, 17, y + 11);
   else if (!value) {

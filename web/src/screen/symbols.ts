@@ -109,7 +109,7 @@ const shapes = [
 ];
 const tints = [coral, sky, mint, violet, pink, teal, sand, steel];
 const looks = new Map([...themes.values()].flatMap((theme) => Object.entries(theme)));
-looks.set("empty", ["", steel]).set("", ["", steel]);
+for (const nothing of ["empty", "blank", ""]) looks.set(nothing, ["", steel]);
 
 export interface Look {
   /** An SVG path of 24 by 24, or "" for an empty cell. */
