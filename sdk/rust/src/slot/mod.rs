@@ -29,7 +29,7 @@ pub use constants::{fill_in, filled_text};
 pub use extended::{AnyScreen, ExtendedScreen};
 pub use hold::{Hold, HoldAndWin};
 pub use paytable::{by_count, Paytable, Role, Symbol};
-pub use round::{Limits, Round};
+pub use round::{Limits, Round, USES_ROUND};
 pub use screen::{Cells, Reels, Screen};
 pub use spin::Spin;
 #[doc(hidden)]

@@ -1,6 +1,12 @@
 //! A round of a paid spin and the free spins that follow it, one step each.
 
-use crate::{Input, Refusal};
+use crate::{Input, Refusal, SHOWS};
+use core::sync::atomic::{AtomicBool, Ordering};
+
+/// Tells `edgereel studio tune` that the game's states have the round's win in bytes 8 to 15, where
+/// only the maximum win depends on it.
+#[doc(hidden)]
+pub static USES_ROUND: AtomicBool = AtomicBool::new(false);
 
 /// The id of the game's only action.
 pub(super) const SPIN: u32 = 1;
@@ -118,6 +124,9 @@ impl<const MORE: usize> Round<MORE> {
     /// Writes the first MAX_STATE bytes of a state.
     #[inline(always)]
     pub(super) fn write(&self, state: &mut [u8]) {
+        if !SHOWS {
+            USES_ROUND.store(true, Ordering::Relaxed);
+        }
         let first = self.left as u128 | (self.awarded as u128) << 16 | (self.kept as u128) << 32 | (self.won as u128) << 64;
         state[..STATE].copy_from_slice(&first.to_le_bytes());
         for (i, number) in self.more.iter().enumerate() {
