@@ -42,6 +42,8 @@ func studioOutputs() map[string]any {
 			RTP: 0.9535786, RTPCI99: [2]float64{0.94844854, 0.95870866}, HitFrequency: 0.124888, SD: 6.298, MaxWinX: 1000,
 			FeatureFrequency: 0.0099, FuelMax: 412, RoundsPerCPUSecond: 2104551.4, OutcomeDigest: exampleHash,
 			RepeatLargest: "edgereel studio try game.wasm --repeat base,5,spin:4.0.17",
+			MaxWinOdds:    &gate.Odds{Count: 14, OneIn: 714285.7, OneInLow: 372634.2, OneInHigh: 1604963.4},
+			FeatureOdds:   gate.Odds{Count: 99000, OneIn: 101.01, OneInLow: 100.19, OneInHigh: 101.84},
 		},
 		"studio-exact": &studio.ExactReport{
 			Schema: 1, ModuleDigest: exampleDigest, Mode: "base", StakeMinor: 1, RTP: &half, RTPNum: "1", RTPDen: "2",

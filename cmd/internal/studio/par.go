@@ -1,6 +1,7 @@
 package studio
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -28,10 +29,11 @@ type Par struct {
 
 func (*Par) Help() string {
 	return `Writes the PAR sheet of a module. It enumerates every sequence of draws in every
-mode and records the exact figures and the distribution of wins. Review the
-sheet, and add the game's design data under "design". If a mode is too large to
-enumerate, it is simulated, and the sheet gives the number of rounds as
-sampled_rounds. See docs/reference/game-checks.md.
+mode and records the exact figures, the odds of the maximum win and of the
+feature, and the distribution of wins. Review the sheet, and add the game's
+design data under "design". If a mode is too large to enumerate, it is
+simulated, and the sheet gives the number of rounds as sampled_rounds. See
+docs/reference/game-checks.md.
 
 Exit codes: 0 all modes enumerated, 10 the sheet was written but a mode is too
 large to enumerate, 2 invalid arguments, 1 any other error.
@@ -99,6 +101,11 @@ func (c *Par) sheet(ctx context.Context, game gamelogic.Game, p *Progress) (shee
 			return nil, false, fmt.Errorf("count mode %s: %w", x.Name, err)
 		default:
 			fill(&figures, &res, stakeMinor)
+			if len(res.Wins) == 0 {
+				if err := c.sampleTopWin(ctx, game, &figures, res.MaxWinX, stakeMinor, p); err != nil {
+					return nil, false, err
+				}
+			}
 			if !res.Solved() {
 				p.say("mode %s has too many visible histories to solve: rtp_optimal is between %s and %s, and rtp_worst between %s and %s", x.Name,
 					digits(res.Playable.Optimal), digits(res.RTPOptimal), digits(res.RTPWorst), digits(res.Playable.Worst))
@@ -114,6 +121,30 @@ func (c *Par) sheet(ctx context.Context, game gamelogic.Game, p *Progress) (shee
 	}
 	return sheet, false, c.measure(ctx, game, sheet, large, p)
 }
+
+// sampleTopWin simulates the odds of the top win of an enumerated mode whose distribution could not be
+// calculated. perCost is that win, or nil if only the declared maximum limits it.
+func (c *Par) sampleTopWin(ctx context.Context, game gamelogic.Game, f *gate.PARMode, perCost *big.Rat, stakeMinor int64, p *Progress) error {
+	top, rounds := big.NewRat(f.MaxWinX, 1), cmp.Or(uint64(c.Rounds), gate.DefaultRounds)
+	if perCost != nil {
+		f.TopWinX = digits(top.Mul(perCost, big.NewRat(f.CostX100, 100)))
+	}
+	// The seed differs from that of a check, so that the check's rounds are independent.
+	res, err := proof.Simulate(ctx, game, proof.SimulateConfig{Mode: f.Name, StakeMinor: stakeMinor, Rounds: rounds, Seed: ^c.Seed, Progress: p.tell})
+	p.end()
+	switch {
+	case err != nil:
+		return fmt.Errorf("simulate mode %s: %w", f.Name, err)
+	case res.LargestRounds > 0 && top.Cmp(big.NewRat(res.Largest.WinMinor, stakeMinor)) == 0:
+		f.TopWinX, f.TopWinOneIn, f.SampledRounds = digits(top), fmt.Sprintf("%.3f", float64(rounds)/float64(res.LargestRounds)), rounds
+	default:
+		p.say(topWinMissed, f.Name, rounds, digits(top), float64(res.Largest.WinMinor)/float64(stakeMinor))
+	}
+	return nil
+}
+
+const topWinMissed = "mode %s: none of %d rounds paid the maximum of %s stakes, and the largest win was %.2f, so the sheet has no top_win_one_in: " +
+	"raise --rounds, or make sure that the game can pay its maximum"
 
 // measure simulates the modes that are too large to enumerate, and records the method of
 // every mode in the sheet.
@@ -146,6 +177,9 @@ func (c *Par) measure(ctx context.Context, game gamelogic.Game, sheet *gate.PAR,
 				method += ", rtp_worst from sampled strategies, no rtp_optimal because the budget ran out"
 			}
 			p.say("mode %s: %s", declared.Name, method)
+			if m.Figures.TopWinX == "" {
+				p.say(topWinMissed, declared.Name, m.Figures.SampledRounds, strconv.FormatInt(declared.MaxWinX, 10), m.LargestX)
+			}
 			if m.Figures.RTP != declared.RTP || m.Figures.HitFrequency != declared.HitFrequency {
 				p.say("mode %s: change the manifest to rtp %s and hit_frequency %s", declared.Name, m.Figures.RTP, m.Figures.HitFrequency)
 			}
@@ -174,6 +208,9 @@ func fill(f *gate.PARMode, res *proof.ExactResult, stakeMinor int64) {
 		if !res.Solved() && res.RTPOptimal.Cmp(big.NewRat(1, 1)) > 0 {
 			f.RTPOptimal = digits(res.Playable.Optimal) // a mere bound must not declare that players beat the house
 		}
+	}
+	if share := res.FeatureFrequency; share != nil && share.Sign() > 0 {
+		f.FeatureOneIn = digits(new(big.Rat).Inv(share))
 	}
 	if len(res.Wins) == 0 {
 		return

@@ -5,9 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 
 	"github.com/edgereel/edgereel/cmd/internal/cputime"
 	"github.com/edgereel/edgereel/gamelogic/breakdown"
+	"github.com/edgereel/edgereel/gamelogic/gate"
 	"github.com/edgereel/edgereel/gamelogic/proof"
 )
 
@@ -42,6 +44,10 @@ type SimulateReport struct {
 	RoundsPerCPUSecond float64    `json:"rounds_per_cpu_second"` // speed of this run; all other figures are the same on any machine
 	OutcomeDigest      string     `json:"outcome_digest"`        // SHA-256 of the simulation's parameters and every round in order
 	RepeatLargest      string     `json:"repeat_largest"`        // the command that plays the round with the largest win
+	// MaxWinOdds: how often a round paid exactly the declared maximum; null if an older checkpoint did not count that.
+	MaxWinOdds *gate.Odds `json:"max_win_odds"`
+	// FeatureOdds: how often a round had a feature.
+	FeatureOdds gate.Odds `json:"feature_odds"`
 	// Breakdown: the RTP by feature, and by symbol and count.
 	Breakdown *breakdown.Parts `json:"breakdown"`
 }
@@ -91,26 +97,44 @@ func (s *Simulate) Do(ctx context.Context, out io.Writer, p *Progress) error {
 		Rounds: res.Rounds, RTP: res.RTP, RTPCI99: res.RTPCI99, HitFrequency: res.HitFrequency, SD: res.SD, MaxWinX: res.MaxWinX,
 		FeatureFrequency: res.FeatureFrequency, FuelMax: res.FuelMax, RoundsPerCPUSecond: res.RoundsPerCPUSecond, OutcomeDigest: digestText(res.OutcomeDigest),
 		RepeatLargest: repeat.command(largest), Breakdown: res.Breakdown,
+		FeatureOdds: gate.OddsOf(uint64(math.Round(res.FeatureFrequency*float64(res.Rounds))), res.Rounds),
+	}
+	declared, _ := m.Manifest().Mode(s.Mode)
+	if largest := res.Largest.WinMinor; largest/stakeMinor < declared.MaxWinX {
+		r.MaxWinOdds = new(gate.OddsOf(0, res.Rounds))
+	} else if res.LargestRounds > 0 {
+		r.MaxWinOdds = new(gate.OddsOf(res.LargestRounds, res.Rounds))
 	}
 	if s.JSON {
 		return printJSON(out, r)
 	}
-	declared, _ := m.Manifest().Mode(s.Mode)
 	_, err = fmt.Fprintf(out, `module             %s
 rounds             %d
 RTP                %.6f %%   99 %% within %.6f %% and %.6f %%, declared %s
 hit frequency      %.6f
 SD                 %.4f of the cost
 largest win        %.2f × the cost
-feature frequency  %.6f
+maximum win        %d × the stake, %s
+feature frequency  %.6f, %s
 fuel               %d at most in a step
 speed              %.0f rounds per CPU second
 outcomes           %s
 To repeat the largest win: %s
 `, r.ModuleDigest, r.Rounds, 100*r.RTP, 100*r.RTPCI99[0], 100*r.RTPCI99[1], declared.RTP, r.HitFrequency, r.SD, r.MaxWinX,
-		r.FeatureFrequency, r.FuelMax, r.RoundsPerCPUSecond, r.OutcomeDigest, r.RepeatLargest)
+		declared.MaxWinX, oddsText(r.MaxWinOdds), r.FeatureFrequency, oddsText(&r.FeatureOdds), r.FuelMax, r.RoundsPerCPUSecond, r.OutcomeDigest, r.RepeatLargest)
 	if b := r.Breakdown; b == nil || b.Rounds < r.Rounds {
 		p.say("the checkpoint has no breakdown of its rounds, so the tables leave them out: delete it to get one of all rounds")
 	}
 	return errors.Join(err, r.Breakdown.WriteText(out))
+}
+
+func oddsText(o *gate.Odds) string {
+	switch {
+	case o == nil:
+		return "reached, but the checkpoint did not count how often: delete it to get the odds"
+	case o.Count == 0:
+		return fmt.Sprintf("never reached   99 %% rarer than 1 in %.0f", o.OneInLow)
+	}
+	decimals := max(0, 3-int(math.Log10(o.OneIn)))
+	return fmt.Sprintf("1 in %.[1]*[2]f   99 %% within 1 in %.[1]*[3]f and 1 in %.[1]*[4]f, from %[5]d of the rounds", decimals, o.OneIn, o.OneInLow, o.OneInHigh, o.Count)
 }
