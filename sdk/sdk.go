@@ -17,7 +17,7 @@ import (
 // The Go kit is a separate Go module, so its files cannot be embedded here.
 // project/go/edgereel is a copy, and a test checks that the two are equal.
 //
-//go:embed all:project rust/src assemblyscript/assembly c/edgereel.h
+//go:embed all:project rust/src rust/sampler assemblyscript/assembly c/edgereel.h
 var files embed.FS
 
 // ErrUnknownLanguage means that there is no kit for the requested language.
@@ -30,7 +30,7 @@ var ErrUnknownTemplate = errors.New("sdk: no such template")
 const Starter = "shells"
 
 // Slots lists the further templates of the Rust kit.
-func Slots() []string { return []string{"lines", "ways", "cluster"} }
+func Slots() []string { return []string{"lines", "ways", "cluster", "hold"} }
 
 // kits maps each language to its kit's embedded path and its path in a project.
 var kits = map[string]struct{ from, to string }{
@@ -85,6 +85,16 @@ func ProjectFrom(language, template, id, title string) (map[string][]byte, error
 		}
 	}
 	return out, nil
+}
+
+// Sampler returns the source files of the program that measures a Rust game for `studio tune`.
+func Sampler() (map[string][]byte, error) {
+	entries, err := files.ReadDir("rust/sampler")
+	sources := map[string][]byte{}
+	for i := 0; i < len(entries) && err == nil; i++ {
+		sources[entries[i].Name()], err = files.ReadFile("rust/sampler/" + entries[i].Name())
+	}
+	return sources, err
 }
 
 // Names lists the paths of a project in order.

@@ -22,6 +22,7 @@ type studioGroup struct {
 	Simulate studioSimulate `cmd:"" group:"Develop:" help:"Estimate a module's payouts by simulation."`
 	Exact    studioExact    `cmd:"" group:"Develop:" help:"Compute exact payouts by enumerating all draws."`
 	Par      studioPar      `cmd:"" group:"Develop:" help:"Compute and write a module's PAR sheet."`
+	Tune     studioTune     `cmd:"" group:"Develop:" help:"Find the weights of a Rust game's RTP variants, and write their modules and PAR sheets."`
 	Check    studioCheck    `cmd:"" group:"Develop:" help:"Run all checks that a release must pass."`
 	Replay   studioReplay   `cmd:"" rare:"" help:"Replay a recorded round from its revealed seed."`
 	Import   studioImport   `cmd:"" group:"Develop:" help:"Import games from other platforms."`

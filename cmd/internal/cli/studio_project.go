@@ -10,6 +10,7 @@ import (
 type (
 	studioInit  struct{ studio.Init }
 	studioBuild struct{ studio.Build }
+	studioTune  struct{ studio.Tune }
 )
 
 // Run creates a project.
@@ -20,6 +21,11 @@ func (s *studioInit) Run(ctx context.Context, std *streams) error {
 // Run builds a project. The compiler's output goes to standard error.
 func (s *studioBuild) Run(ctx context.Context, std *streams) error {
 	return projectFailure(s.Do(ctx, std.out, std.err))
+}
+
+// Run tunes a project's variants.
+func (s *studioTune) Run(ctx context.Context, std *streams) error {
+	return projectFailure(s.Do(ctx, std.out, std.progress()))
 }
 
 // projectFailure is like studioFailure, and also treats studio.ErrUsage as a usage

@@ -17,6 +17,7 @@ import (
 type Build struct {
 	Dir   string `arg:"" optional:"" help:"The project." default:"." placeholder:"DIR" type:"existingdir"`
 	Out   string `help:"The module to write; default is game.wasm in the project." short:"o" placeholder:"F" type:"path"`
+	Variant string `help:"Build a variant that tune has written; its module goes to variants/NAME." placeholder:"NAME"`
 	Debug bool   `help:"Keep the names of functions, so that a trap can name them. This changes the module's digest and can change its fuel."`
 	JSON  bool   `help:"Print JSON, see docs/cli-json.md."`
 }
@@ -48,13 +49,25 @@ install.
 
 Examples:
   edgereel studio build
+  edgereel studio build --variant 94
   edgereel studio build owl-run --out owl.wasm --json`
 }
 
 // Do builds the project and prints the report. Compiler output goes to the log writer.
 func (b *Build) Do(ctx context.Context, out, log io.Writer) error {
-	file := cmp.Or(b.Out, filepath.Join(b.Dir, "game.wasm"))
-	c, err := compile(ctx, b.Dir, file, b.Debug, log)
+	job := compilation{dir: b.Dir, out: cmp.Or(b.Out, filepath.Join(b.Dir, "game.wasm")), debug: b.Debug, log: log}
+	if b.Variant != "" {
+		source, err := buildSource(ctx, b.Dir, log)
+		if err != nil {
+			return err
+		}
+		if job.variant, err = readVariant(b.Dir, b.Variant, source, log); err != nil {
+			return err
+		}
+		job.out = cmp.Or(b.Out, filepath.Join(variantDir(b.Dir, b.Variant), "game.wasm"))
+	}
+	file := job.out
+	c, err := compile(ctx, job)
 	if err != nil {
 		return err
 	}
@@ -105,11 +118,12 @@ type Compiled struct {
 // existing module file is left unchanged. Compile returns ErrUsage if the directory is
 // not a project.
 func Compile(ctx context.Context, dir, out string, log io.Writer) (Compiled, error) {
-	return compile(ctx, dir, out, false, log)
+	return compile(ctx, compilation{dir: dir, out: out, log: log})
 }
 
-func compile(ctx context.Context, dir, out string, debug bool, log io.Writer) (Compiled, error) {
-	p, err := detect(dir)
+func compile(ctx context.Context, c compilation) (Compiled, error) {
+	out := c.out
+	p, err := detect(c.dir)
 	if err != nil {
 		return Compiled{}, err
 	}
@@ -124,7 +138,8 @@ func compile(ctx context.Context, dir, out string, debug bool, log io.Writer) (C
 	fresh, err := filepath.Abs(filepath.Join(work, "game.wasm"))
 	version := ""
 	if err == nil {
-		version, err = p.compile(&compilation{dir: dir, out: fresh, debug: debug, log: log, rustc: systemRustc}, ctx)
+		c.out, c.rustc = fresh, systemRustc
+		version, err = p.compile(&c, ctx)
 	}
 	if err == nil {
 		err = os.Rename(fresh, out)

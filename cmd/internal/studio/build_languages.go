@@ -16,6 +16,8 @@ import (
 type compilation struct {
 	dir, out string
 	debug    bool // keep the names of functions
+	quiet    bool // print only cargo's warnings and errors
+	variant  variant
 	log      io.Writer
 	rustc    []string // rustc locations to try after PATH
 }

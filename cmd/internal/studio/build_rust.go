@@ -35,7 +35,10 @@ func (c *compilation) rust(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	env := []string{"RUSTC=" + chain.rustc, "CARGO_TARGET_DIR=" + target}
+	env := append(c.variant.environment(), "RUSTC="+chain.rustc, "CARGO_TARGET_DIR="+target)
+	if c.quiet {
+		env = append(env, "CARGO_TERM_QUIET=true")
+	}
 	if c.debug {
 		env = append(env, "CARGO_PROFILE_RELEASE_STRIP=debuginfo")
 	}

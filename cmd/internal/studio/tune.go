@@ -1,0 +1,135 @@
+package studio
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"path/filepath"
+	"runtime"
+
+	"github.com/edgereel/edgereel/gamelogic/tune"
+	"github.com/edgereel/edgereel/internal/textfile"
+)
+
+// Tune holds the flags of `edgereel studio tune`.
+type Tune struct {
+	Dir     string  `arg:"" optional:"" help:"The Rust project." default:"." placeholder:"DIR" type:"existingdir"`
+	Targets string  `help:"The file of targets; default is targets.yaml in the project." placeholder:"F" type:"path"`
+	Margin  float64 `help:"The most by which an RTP may miss its target, at 99% confidence. Half the margin takes up to four times as long." default:"0.001"`
+	Seed    uint64  `help:"Seed of the samples. The same seed gives the same weights." default:"1"`
+	Workers int     `help:"CPUs to use; default is all." placeholder:"N"`
+	JSON    bool    `help:"Print JSON, see docs/cli-json.md."`
+}
+
+const exampleTargets = `  variants:
+    96: {rtp: 96.5%}
+    94: {rtp: 94%}
+  modes:
+    base: {hit_frequency: 28%, feature_one_in: 150}`
+
+func (*Tune) Help() string {
+	return `Finds the weights of a Rust game's Tunable tables with which each variant meets
+its targets. It writes each variant's weights.json, par.json and game.wasm to
+variants/NAME in the project. If a target cannot be met, it writes nothing, and
+prints the range that the weights allow. It compiles the game natively and runs
+it without a sandbox, so tune only projects that you trust. The file of targets
+looks like this, and docs/reference/slot-kit.md has its rules:
+
+` + exampleTargets + `
+
+Exit codes: 0 all variants written, 10 a target cannot be met, 2 invalid
+arguments or targets, 1 any other error.
+
+Examples:
+  edgereel studio tune --margin 0.01
+  edgereel studio tune coin-lake --targets casinos.yaml --json`
+}
+
+// Do tunes and builds the variants, and prints the report.
+func (t *Tune) Do(ctx context.Context, out io.Writer, p *Progress) error {
+	if !(t.Margin >= 0.00005 && t.Margin <= 0.02) || t.Workers < 0 {
+		return fmt.Errorf("%w: --margin must be from 0.00005 to 0.02, like 0.001 for a tenth of a point, and --workers cannot be negative", ErrUsage)
+	}
+	path := cmp.Or(t.Targets, filepath.Join(t.Dir, "targets.yaml"))
+	text, err := textfile.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("%w: there is no %s: write the targets into it, for example\n%s", ErrUsage, path, exampleTargets)
+	} else if err != nil {
+		return fmt.Errorf("%w: %w", ErrUsage, err)
+	}
+	source, err := buildSource(ctx, t.Dir, p.Out)
+	if err != nil {
+		return err
+	}
+	variants, err := tune.ParseTargets(text, source.Manifest)
+	if err != nil {
+		return fmt.Errorf("%w: %s: %w; `edgereel studio tune --help` has an example", ErrUsage, path, err)
+	}
+	result, err := t.solve(ctx, tune.Config{Manifest: source.Manifest, Variants: variants, Margin: t.Margin, Seed: t.Seed, Progress: p.followTuning()}, p)
+	if err != nil {
+		return err
+	}
+	r := TuneReport{
+		Schema: 1, Seed: t.Seed, Margin: t.Margin, Tables: append([]string{}, result.Tables...),
+		Variants: []TunedVariant{}, Missed: append([]tune.Missed{}, result.Missed...),
+	}
+	for _, v := range result.Variants {
+		written, err := writeVariant(ctx, t.Dir, source, v, p)
+		if err != nil {
+			return fmt.Errorf("variant %s: %w", v.Sheet.Variant, err)
+		}
+		r.Variants = append(r.Variants, written)
+	}
+	if t.JSON {
+		err = printJSON(out, r)
+	} else {
+		r.print(out)
+	}
+	if err == nil && len(r.Missed) > 0 {
+		return ErrNo
+	}
+	return err
+}
+
+func (t *Tune) solve(ctx context.Context, cfg tune.Config, p *Progress) (*tune.Result, error) {
+	program, err := buildSampler(ctx, t.Dir, p.Out)
+	if err != nil {
+		return nil, err
+	}
+	running, err := startSamplers(ctx, program, cmp.Or(t.Workers, runtime.GOMAXPROCS(0)))
+	if err != nil {
+		return nil, err
+	}
+	cfg.Samplers = running.pipes
+	result, err := tune.Run(ctx, cfg)
+	p.end()
+	if complaint := running.stop(); err != nil && ctx.Err() == nil && complaint != "" {
+		return nil, fmt.Errorf("nothing was written, because the game failed: %s", complaint)
+	} else if err != nil {
+		return nil, cmp.Or(ctx.Err(), fmt.Errorf("nothing was written: %w", err))
+	}
+	return result, nil
+}
+
+// followTuning returns a function that shows the progress of each long stage, and each precision that is reached.
+func (p *Progress) followTuning() func(tune.Progress) {
+	told, ranged := 0.05, (*tune.Target)(nil)
+	return func(x tune.Progress) {
+		if x.Range != ranged {
+			ranged = x.Range
+			p.say("the %s of mode %s is out of reach, so its range is measured", ranged.Figure, ranged.Mode)
+		}
+		if x.Done == 1 {
+			p.begin(fmt.Sprintf("stage %d", x.Stage))
+		}
+		if long := told < 0.05 && x.Range == nil; x.Total > 0 && (p.Live || long && p.begun.IsZero() || long && p.Now().Sub(p.begun).Seconds() > 5) {
+			p.tell(uint64(x.Done), uint64(x.Total)) //nolint:gosec // counts
+		} else if x.Total == 0 && x.Half < told && x.Range == nil {
+			told = x.Half
+			p.say("stage %d has measured every figure to within %.3f points", x.Stage, 100*x.Half)
+		}
+	}
+}

@@ -1,0 +1,125 @@
+package studio
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/edgereel/edgereel/gamelogic/gate"
+	"github.com/edgereel/edgereel/gamelogic/tune"
+	"github.com/edgereel/edgereel/internal/textfile"
+)
+
+// variant replaces a Rust project's weights and manifest while it is compiled. The zero value replaces nothing.
+type variant struct {
+	weights  map[string][]uint32
+	manifest []byte
+}
+
+// weightsFile is a variant's weights.json.
+type weightsFile struct {
+	// SourceDigest is the digest of the module with the source's own weights, when it was tuned.
+	SourceDigest string              `json:"source_digest"`
+	Weights      map[string][]uint32 `json:"weights"`
+}
+
+// environment returns the variables that the kit reads at compile time.
+func (v variant) environment() []string {
+	var weights strings.Builder
+	for _, name := range slices.Sorted(maps.Keys(v.weights)) {
+		fmt.Fprintf(&weights, ";%s=", name)
+		for _, weight := range v.weights[name] {
+			fmt.Fprintf(&weights, "%d,", weight)
+		}
+	}
+	return []string{"EDGEREEL_WEIGHTS=" + weights.String(), "EDGEREEL_MANIFEST=" + string(v.manifest)}
+}
+
+func variantDir(project, name string) string { return filepath.Join(project, "variants", name) }
+
+// buildSource builds a Rust project as it is written, to learn its manifest and digest.
+func buildSource(ctx context.Context, dir string, log io.Writer) (*InspectReport, error) {
+	if p, err := detect(dir); err != nil {
+		return nil, err
+	} else if p.language != "rust" {
+		return nil, fmt.Errorf("%w: only Rust projects have variants, but this one is in %s", ErrUsage, p.language)
+	}
+	return buildAdmitted(ctx, compilation{dir: dir, out: filepath.Join(dir, "target", "source.wasm"), log: log})
+}
+
+func buildAdmitted(ctx context.Context, c compilation) (*InspectReport, error) {
+	c.quiet = true
+	if _, err := compile(ctx, c); err != nil {
+		return nil, err
+	}
+	seen, err := inspect(ctx, c.out)
+	if err == nil && !seen.Admitted {
+		return nil, fmt.Errorf("the module would be refused: %s", seen.Refusal)
+	}
+	return seen, err
+}
+
+// readVariant reads what tune has written. It warns if the source has changed since.
+func readVariant(project, name string, source *InspectReport, log io.Writer) (variant, error) {
+	dir := variantDir(project, name)
+	text, err := textfile.ReadFile(filepath.Join(dir, "weights.json"))
+	if errors.Is(err, fs.ErrNotExist) {
+		return variant{}, fmt.Errorf("%w: %s has no weights.json: `edgereel studio tune` writes the variants of targets.yaml", ErrUsage, dir)
+	}
+	var file weightsFile
+	if err = errors.Join(err, json.Unmarshal(text, &file)); err != nil {
+		return variant{}, fmt.Errorf("read weights.json in %s: %w", dir, err)
+	}
+	if text, err = readSheet(filepath.Join(dir, "par.json")); err != nil {
+		return variant{}, err
+	}
+	sheet, err := gate.ParsePAR(text)
+	if err != nil {
+		return variant{}, fmt.Errorf("read par.json in %s: %w", dir, err)
+	}
+	manifest, err := tune.Manifest(source.Manifest, sheet)
+	if err != nil {
+		return variant{}, fmt.Errorf("%w: run `edgereel studio tune` again", err)
+	}
+	if file.SourceDigest != source.ModuleDigest {
+		fmt.Fprintf(log, "The source or the compiler has changed since variant %s was tuned. If the maths or the version has, run `edgereel studio tune` again.\n", name)
+	}
+	v := variant{weights: file.Weights}
+	v.manifest, err = json.Marshal(manifest)
+	return v, err
+}
+
+// writeVariant writes a variant's weights and sheet, and builds its module from them.
+func writeVariant(ctx context.Context, project string, source *InspectReport, v tune.Tuned, p *Progress) (TunedVariant, error) {
+	dir := variantDir(project, v.Sheet.Variant)
+	c := compilation{dir: project, out: filepath.Join(dir, "game.wasm"), log: p.Out}
+	weights, err := json.MarshalIndent(weightsFile{source.ModuleDigest, v.Weights}, "", " ")
+	if err == nil {
+		err = os.RemoveAll(c.out) // an old module must not lie beside the new sheet
+	}
+	if err == nil {
+		err = writeChanged(dir, map[string][]byte{"weights.json": append(weights, '\n')})
+	}
+	if err == nil {
+		err = writeSheet(filepath.Join(dir, "par.json"), v.Sheet, nil, p)
+	}
+	if err == nil {
+		c.variant, err = readVariant(project, v.Sheet.Variant, source, p.Out)
+	}
+	if err != nil {
+		return TunedVariant{}, err
+	}
+	built, err := buildAdmitted(ctx, c)
+	if err != nil {
+		return TunedVariant{}, err
+	}
+	return TunedVariant{Variant: v.Sheet.Variant, ID: built.Manifest.ID, Dir: dir, ModuleDigest: built.ModuleDigest, Weights: v.Weights, Modes: v.Modes}, nil
+}

@@ -1,0 +1,152 @@
+package tune
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"maps"
+	"math"
+	"math/rand/v2"
+	"slices"
+
+	"golang.org/x/sync/errgroup"
+)
+
+const (
+	// replicates is the least number of independent samples behind an interval.
+	replicates = 20
+	// coarse is the precision at which the weights are searched for, before they are refined.
+	coarse    = 0.02
+	maxStages = 60
+)
+
+// fit moves the shares of some variants towards their goals. It measures in stages of growing size,
+// and takes a step of Newton's method after each.
+type fit struct {
+	samplers chan *bufio.ReadWriter // those that are idle
+	random   *rand.Rand
+	progress func(Progress)
+	margin   float64
+	modes    []*mode
+	tables   tables
+	goals    [][]goal    // for each variant
+	shares   [][]float64 // for each variant, as they were measured
+	changes  [][]float64 // for each variant, the step that follows the latest stage
+	stage    int
+}
+
+// run returns once the goals are met within the margin, or one cannot be. With anyOutcome, it
+// continues to the margin in both cases.
+func (f *fit) run(ctx context.Context, anyOutcome bool) error {
+	wanted := map[*mode]int{}
+	for range maxStages {
+		if err := f.measure(ctx, wanted); err != nil {
+			return err
+		}
+		o := f.step()
+		widest, search := o.widest(), max(coarse, f.margin)
+		f.progress(Progress{Stage: f.stage, Half: widest})
+		outOfReach := o.missed && o.settled && widest <= search/2 && !anyOutcome
+		if outOfReach || widest <= f.margin && (o.linear || anyOutcome && o.settled) {
+			return nil
+		}
+		clear(wanted)
+		if o.linear && widest <= 2*f.margin {
+			for m, half := range o.half {
+				if half > f.margin {
+					wanted[m] = int(math.Ceil(float64(len(m.replicates))*math.Pow(half/f.margin, 2))) + 1
+				}
+			}
+			continue
+		}
+		next := f.margin
+		switch {
+		case !o.settled:
+			next = search
+		case widest > 5*f.margin:
+			next = max(widest/4, 4*f.margin)
+		}
+		for m, half := range o.half {
+			// Even draws make a replicate's variance fall faster than its size grows.
+			growth := float64(len(m.replicates)) / replicates * math.Pow(half/next, 2)
+			m.size *= math.Exp2(min(5, max(0, math.Round(0.85*math.Log2(growth)))))
+		}
+		if widest <= 2*search {
+			f.move()
+		}
+		f.forget()
+	}
+	return errors.New("the weights did not settle: the targets may depend on them too weakly, so allow other weights to change, or remove a target")
+}
+
+func (f *fit) move() {
+	for v, change := range f.changes {
+		for k, x := range change {
+			f.shares[v][k] += x
+		}
+	}
+}
+
+// forget drops the replicates, because the shares or the sizes have changed.
+func (f *fit) forget() {
+	for _, m := range f.modes {
+		m.planner.plan()
+		m.replicates = nil
+	}
+}
+
+// measure brings each mode to its wanted number of replicates, and at least to the usual one.
+func (f *fit) measure(ctx context.Context, wanted map[*mode]int) error {
+	f.stage++
+	var requests []request
+	for i := range max(replicates, slices.Max(append(slices.Collect(maps.Values(wanted)), 0))) {
+		for _, m := range f.modes {
+			if i >= len(m.replicates) && i < max(replicates, wanted[m]) {
+				requests = append(requests, request{mode: m, seed: f.random.Uint64(), names: f.tables.names(), shares: f.shares})
+			}
+		}
+	}
+	responses, err := f.ask(ctx, requests)
+	if err != nil {
+		return err
+	}
+	known := len(f.tables)
+	for i, r := range responses {
+		m := requests[i].mode
+		m.replicates = append(m.replicates, r.replicate)
+		m.planner.add(r)
+		shares, err := f.tables.learn(r.unknownTables)
+		if err != nil {
+			return err
+		}
+		for v := range f.shares {
+			f.shares[v] = append(f.shares[v], shares...)
+		}
+	}
+	if len(f.tables) > known { // the replicates have no slopes for a new table
+		f.forget()
+		return f.measure(ctx, nil)
+	}
+	return nil
+}
+
+// ask spreads requests over the samplers.
+func (f *fit) ask(ctx context.Context, requests []request) ([]response, error) {
+	responses, done := make([]response, len(requests)), make(chan error, len(requests))
+	group, ctx := errgroup.WithContext(ctx)
+	for i, r := range requests {
+		group.Go(func() (err error) {
+			sampler := <-f.samplers
+			if err = context.Cause(ctx); err == nil {
+				responses[i], err = exchange(sampler, r)
+			}
+			f.samplers <- sampler
+			done <- err
+			return err
+		})
+	}
+	for i := 0; i < len(requests) && <-done == nil; i++ {
+		f.progress(Progress{Stage: f.stage, Done: i + 1, Total: len(requests)})
+	}
+	return responses, group.Wait()
+}

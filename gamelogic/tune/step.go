@@ -1,0 +1,114 @@
+package tune
+
+import (
+	"math"
+	"slices"
+)
+
+// goal is a target of one mode.
+type goal struct {
+	mode   *mode
+	figure Figure
+	value  float64
+	unit   float64 // the difference in the figure that counts as much as a difference of 1 in the RTP
+	slack  float64 // see equation
+}
+
+// miss returns how far a figure is from the goal, and half its interval, in the units of the RTP.
+func (g goal) miss(figure Interval) (miss, half float64) {
+	return math.Abs(figure.Value-g.value) / g.unit, figure.Half / g.unit
+}
+
+// isMissed reports whether a miss is too large for any precision to bring the figure within the margin.
+func (f *fit) isMissed(miss, half float64) bool { return miss > f.margin/2+half }
+
+// The slack of a goal gives it its priority. An extreme is a goal that cannot be met, and that
+// only pulls a figure as far as the others allow.
+const (
+	rtpSlack     = 1e-12
+	otherSlack   = 1e-9
+	extremeSlack = 1e-6
+)
+
+// outlook says what a stage has shown. Its distances are in the units of the RTP.
+type outlook struct {
+	half    map[*mode]float64 // the widest interval of each mode, widened by the room that its goals leave
+	settled bool              // the step is within the noise
+	linear  bool              // the step is so short that its effect needs no new measurement
+	missed  bool              // a goal is clearly out of reach
+}
+
+func (o *outlook) widest() (half float64) {
+	for _, x := range o.half {
+		half = max(half, x)
+	}
+	return half
+}
+
+// step solves for each variant's change, and says what it would achieve.
+func (f *fit) step() outlook {
+	o := outlook{half: map[*mode]float64{}, settled: true, linear: true}
+	f.changes = nil
+	for v, goals := range f.goals {
+		var estimates []estimate
+		var equations []equation
+		for _, g := range goals {
+			e := f.estimate(g.mode, v, g.figure)
+			estimates = append(estimates, e)
+			equations = append(equations, equation{slopes: e.slopes(), gap: g.value - e.after(nil).Value, slack: g.slack * g.unit * g.unit})
+		}
+		change := f.tables.solve(f.shares[v], equations)
+		f.changes = append(f.changes, change)
+		for i, g := range goals {
+			miss, half := g.miss(estimates[i].after(change))
+			o.settled = o.settled && math.Abs(dot(change, equations[i].slopes))/g.unit <= max(2*half, coarse/2)
+			o.linear = o.linear && f.curvature(v, g, change, equations[i].slopes) <= f.margin/10
+			o.missed = o.missed || f.isMissed(miss, half)
+			if half <= f.margin && !f.isMissed(miss, half) {
+				half *= f.margin / max(f.margin-miss, f.margin/4)
+			}
+			o.half[g.mode] = max(o.half[g.mode], half)
+		}
+		for _, m := range f.modes {
+			// A maximum win that has not occurred in these rounds adds at most this much, at 99% confidence.
+			// Its root shrinks with the rounds as an interval does, and reaches the margin together with it.
+			unseen := math.Log(100) * m.edges[len(m.edges)-1] / m.cost() / (m.size * float64(len(m.replicates)))
+			o.half[m] = max(o.half[m], f.estimate(m, v, RTP).after(change).Half, math.Sqrt(unseen*f.margin))
+		}
+	}
+	return o
+}
+
+// curvature estimates by how much the slopes misjudge a change, in the units of the RTP. A figure is
+// linear in a table that a round draws from once. It is assumed to grow less than exponentially in the others.
+func (f *fit) curvature(v int, g goal, change, slopes []float64) float64 {
+	var total, own float64
+	for _, t := range f.tables {
+		effect := math.Abs(dot(change[t.from:t.to], slopes[t.from:t.to])) / g.unit
+		total += effect
+		if !f.isRepeated(g.mode, v, t) {
+			own -= effect * effect
+			continue
+		}
+		own += effect * effect
+		// Large changes can cancel out in the slopes, but not in their curvature.
+		for k := t.from; k < t.to; k++ {
+			if change[k]*change[k] > 0.01*f.shares[v][k] {
+				return math.Inf(1)
+			}
+		}
+	}
+	return total*total + own
+}
+
+// isRepeated reports whether the rounds of a mode, weighted by their wins, draw from a table more than once.
+func (f *fit) isRepeated(m *mode, v int, t table) bool {
+	rows, width := 3*len(m.edges)+1, 1+len(f.shares[v])
+	var won, draws float64
+	for _, r := range m.replicates {
+		for moments := range slices.Chunk(r.sums[v*rows*width:][:(rows-1)*width], 3*width) {
+			won, draws = won+moments[width], draws+sum(moments[width+1:][t.from:t.to])
+		}
+	}
+	return draws > 1.001*won
+}
