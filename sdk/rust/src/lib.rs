@@ -24,7 +24,7 @@
 //! export_game!(Coin);
 //! ```
 //!
-//! The module [`slot`] has reels, lines, ways, clusters, tumbles and free spins.
+//! The module [`slot`] has reels, lines, ways, clusters, tumbles, free spins, money symbols and hold and win.
 //!
 //! Validate the input before drawing, because a refusal after a draw is an incident.
 //! Amounts are integers in the units of [`Input::stake_minor`]. The ABI is specified in docs/reference/abi.md.

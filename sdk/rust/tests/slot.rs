@@ -184,6 +184,15 @@ fn a_way_of_only_wilds_is_paid_once_if_wilds_pay() {
 }
 
 #[test]
+fn a_number_of_ways_saturates() {
+    for (multiplier, want) in [(100, 200u64.pow(8)), (127, 254u64.pow(8)), (128, u64::MAX), (u16::MAX, u64::MAX)] {
+        let mut screen = Screen::<8, 2>::fill([2; 8], |_| A);
+        screen.draw_multipliers(A, &[(multiplier, 1)], &mut Random(0));
+        assert_eq!(screen.ways(&PAYTABLE).map(|win| win.kind).collect::<Vec<_>>(), [Kind::Ways(want)]);
+    }
+}
+
+#[test]
 fn weights_divide_the_draws() {
     struct Count(u32);
     impl Draws for Count {

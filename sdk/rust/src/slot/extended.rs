@@ -6,7 +6,7 @@ use crate::Draws;
 use core::ops::{Deref, RangeInclusive};
 
 /// A [`Screen`] whose symbols can have values, and which can have a sideways reel on top. A value is
-/// in the units of pays, and never multiplies a win. All functions of a screen apply to this one too.
+/// in the units of pays, and never multiplies a win. It also has all functions that read a screen.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ExtendedScreen<const REELS: usize, const ROWS: usize> {
     screen: Screen<REELS, ROWS>,

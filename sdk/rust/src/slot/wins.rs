@@ -40,6 +40,14 @@ impl Win {
     }
 }
 
+/// Multiplies a number of ways by a reel's factor. It saturates without the product of 128 bits
+/// that `saturating_mul` needs in WebAssembly.
+#[inline(always)]
+fn times(ways: u64, factor: u32) -> u64 {
+    let high = (ways >> 32) * factor as u64 + ((ways as u32 as u64 * factor as u64) >> 32);
+    ways.wrapping_mul(factor as u64) | ((high >> 32 != 0) as u64).wrapping_neg()
+}
+
 /// For each bit of a symbol's index, the cells in which it is set.
 #[derive(Clone, Copy)]
 struct Planes<const REELS: usize, const ROWS: usize, const N: usize>([u128; 7]);
@@ -102,29 +110,29 @@ impl<const REELS: usize, const ROWS: usize> Screen<REELS, ROWS> {
             let (mut count, mut ways, mut cells, mut reel) = (0, 1u64, Cells(0), Self::FIRST_REEL);
             while (own | wilds).0 & reel != 0 {
                 let here = (own | wilds) & Cells(reel);
-                ways = ways.saturating_mul(self.weight_in_ways(here));
+                ways = times(ways, self.weight_in_ways(here));
                 (count, cells, reel) = (count + 1, cells | here, reel << ROWS & Self::ALL);
             }
-            let pay = if (cells & own).is_empty() { 0 } else { shown.pay(table, symbol, count, cells) };
             if shown.best_wild(table, count, cells).is_some() && table.roles[symbol as usize] == Role::Plain {
                 (ways, cells) = self.without_ways_of_wilds(ways, count, cells, wilds);
             }
+            let pay = if (cells & own).is_empty() { 0 } else { shown.pay(table, symbol, count, cells) };
             (pay > 0).then_some(Win { kind: Kind::Ways(ways), symbol, count, cells, pay, multiplier: 1 })
         })
     }
 
     /// Returns the number of cells, in which one with a multiplier counts as that many.
     #[inline(always)]
-    fn weight_in_ways(&self, cells: Cells) -> u64 {
+    fn weight_in_ways(&self, cells: Cells) -> u32 {
         let further: u32 = Self::places(cells & self.multiplied()).map(|(reel, row)| self.multiplier(reel, row) - 1).sum();
-        (cells.count() + further) as u64
+        cells.count() + further
     }
 
     /// Removes the ways of only wilds from a win on `count` reels, and the wilds that are in no other way.
     fn without_ways_of_wilds(&self, ways: u64, count: u32, cells: Cells, wilds: Cells) -> (u64, Cells) {
         let (own, mut of_wilds, mut unused) = (cells.0 & !wilds.0, 1u64, 0);
         for reel in (0..count as usize).map(|reel| Self::FIRST_REEL << (reel * ROWS)) {
-            of_wilds = of_wilds.saturating_mul(self.weight_in_ways(wilds & Cells(reel)));
+            of_wilds = times(of_wilds, self.weight_in_ways(wilds & Cells(reel)));
             if own & !reel == 0 {
                 unused |= wilds.0 & reel;
             }
