@@ -20,8 +20,8 @@ async function showsLedger(page, { wallet, token, statement }) {
   if (nextStep === "1") return sees(page, "Tap Spin");
 
   const step = await operate("PlayerService/LookUpStep", { wallet, session, step: nextStep - 1 }, token);
-  const { grid, respins_left, free_spins_left } = JSON.parse(atob(step.presentation));
-  const cell = (symbol) => (symbol === "ember" ? "ember( €[\\d.]+)?" : symbol);
+  const { grid, feature, respins_left, free_spins_left } = JSON.parse(atob(step.presentation));
+  const cell = (symbol) => (symbol === "ember" && feature === "vault" ? "ember( €[\\d.]+)? \\(held\\)" : symbol);
   const reels = grid.map((reel, i) => `Reel ${i + 1}: ${reel.map(cell).join(", ")}\\.`).join(" ");
   await page
     .locator("canvas")

@@ -125,6 +125,19 @@ func TestLong_PagesStormPeak(t *testing.T) {
 	run(preview, "random-input.test.js")
 }
 
+// TestLong_PagesHoldAndWin plays a bonus of the Rust kit's template with held symbols.
+func TestLong_PagesHoldAndWin(t *testing.T) {
+	tier.Long(t)
+	run := pageTests(t)
+	clientTool(t, "cargo")
+	c := &cluster{t: t, bin: program(t), home: t.TempDir()}
+	dir := filepath.Join(c.home, "coins")
+	runIn(t, c.home, nil, c.bin, "studio", "init", "--lang", "rust", "--template", "hold", "coins")
+	runIn(t, dir, nil, c.bin, "studio", "build")
+	preview := c.command("studio", "preview", filepath.Join(dir, "game.wasm"), "--rules", filepath.Join(dir, "rules.json"))
+	run(launch(t, preview, syscall.SIGTERM), "hold.test.js")
+}
+
 // The Go kit's example brings a runtime, so the page needs its constant system too. This
 // browser trusts no key of ours, as a newcomer's does not.
 func TestPages_Preview(t *testing.T) {
