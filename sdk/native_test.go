@@ -74,8 +74,8 @@ func TestVectors_RustNative(t *testing.T) {
 	if rustc := filepath.Join(filepath.Dir(cargo), "rustc"); filepath.Dir(cargo) == "/usr/bin" {
 		env = append(env, "RUSTC="+rustc)
 	}
-	out := run(t, filepath.Join(dir, "rust"), env, cargo, "test", "--quiet", "--test", "vectors", "--test", "kit", "--test", "slot", "--test", "lines")
-	if !strings.Contains(out, "1 passed") || !strings.Contains(out, "3 passed") || !strings.Contains(out, "4 passed") || !strings.Contains(out, "6 passed") {
+	out := run(t, filepath.Join(dir, "rust"), env, cargo, "test", "--quiet", "--test", "*")
+	if !strings.Contains(out, "test result: ok.") || strings.Contains(out, "ok. 0 passed") {
 		t.Error(out)
 	}
 }

@@ -1,5 +1,6 @@
 //! Finds the wins on paylines.
 
+use super::screen::NO_SYMBOL;
 use super::{Cells, Kind, Paytable, Role, Screen, Symbol, Win};
 
 /// The number of lines that are tested together, one for each bit of a word.
@@ -77,13 +78,12 @@ impl<const REELS: usize> SymbolSets<REELS> {
     /// testing them all first avoids a branch for each.
     #[inline(always)]
     fn paying_lines<const ROWS: usize>(&self, screen: &Screen<REELS, ROWS>, lines: &[[u8; REELS]]) -> u64 {
-        // A cell below a short reel matches everything, so that a line which reaches it is read and panics.
-        let mut matched = [[u64::MAX; ROWS]; REELS];
+        // The cells below a short reel count as wilds here, so that a line through one is read and panics.
+        let sets = SymbolSets { wilds: self.wilds | 1 << (NO_SYMBOL % 64), ..*self };
+        let mut matched = [[0; ROWS]; REELS];
         for reel in 0..REELS {
             for row in 0..ROWS {
-                if let Some(&shown) = screen.reel(reel).get(row) {
-                    matched[reel][row] = self.matched_by(shown);
-                }
+                matched[reel][row] = sets.matched_by(screen.shown(reel, row));
             }
         }
         let mut paying = 0;

@@ -46,7 +46,7 @@ impl BitOrAssign for Cells {
 }
 
 /// What lies below a short reel.
-const NO_SYMBOL: Symbol = Symbol::MAX;
+pub(super) const NO_SYMBOL: Symbol = Symbol::MAX;
 
 /// A set of reel strips.
 #[derive(Clone, Copy)]
@@ -73,14 +73,39 @@ impl<const REELS: usize, const ROWS: usize> Reels<'_, REELS, ROWS> {
     #[inline(always)]
     pub fn at(&self, stops: [u32; REELS]) -> Screen<REELS, ROWS> {
         let mut screen = Screen::blank(self.heights, stops);
-        for (reel, strip) in self.strips.iter().enumerate() {
-            let mut at = stops[reel] as usize;
-            for symbol in &mut screen.symbols[reel][..self.heights[reel]] {
-                *symbol = strip[at];
-                at = if at + 1 == strip.len() { 0 } else { at + 1 };
+        for reel in 0..REELS {
+            let (strip, stop, height) = (self.strips[reel], stops[reel] as usize, self.heights[reel]);
+            assert!(stop < strip.len() && height <= ROWS, "a reel needs a stop on its strip, and at most ROWS symbols");
+            if ROWS <= 8 {
+                let below = u64::MAX << (4 * height) << (4 * height);
+                screen.symbols[reel].copy_from_slice(&(eight_from(strip, stop) | below).to_le_bytes()[..ROWS]);
+            } else {
+                copy_from(strip, stop, &mut screen.symbols[reel][..height]);
             }
         }
         screen
+    }
+}
+
+/// Returns the eight symbols from a stop of a strip, with no branch for the strip's end.
+#[inline(always)]
+fn eight_from(strip: &[Symbol], stop: usize) -> u64 {
+    if strip.len() < 8 {
+        let mut eight = [0; 8];
+        copy_from(strip, stop, &mut eight);
+        return u64::from_le_bytes(eight);
+    }
+    // Safety: both words start at least eight bytes before the end.
+    let word = |from: usize| u64::from_le(unsafe { (strip.as_ptr().add(from) as *const u64).read_unaligned() });
+    let ahead = 8 * (strip.len() - stop).min(8);
+    word(stop.min(strip.len() - 8)) >> (64 - ahead) | word(0) << (ahead - 1) << 1
+}
+
+#[inline(never)]
+fn copy_from(strip: &[Symbol], mut at: usize, symbols: &mut [Symbol]) {
+    for symbol in symbols {
+        *symbol = strip[at];
+        at = if at + 1 == strip.len() { 0 } else { at + 1 };
     }
 }
 
@@ -147,6 +172,20 @@ impl<const REELS: usize, const ROWS: usize> Screen<REELS, ROWS> {
     #[inline(always)]
     pub fn reel(&self, reel: usize) -> &[Symbol] {
         &self.symbols[reel][..self.heights[reel]]
+    }
+
+    /// Returns a cell's symbol, or NO_SYMBOL below a short reel. In WebAssembly it reads a whole word,
+    /// so that an unrolled loop over all cells has few bounds checks.
+    #[inline(always)]
+    pub(super) fn shown(&self, reel: usize, row: usize) -> Symbol {
+        if cfg!(not(target_arch = "wasm32")) || REELS * ROWS < 8 {
+            return self.symbols[reel][row];
+        }
+        let at = reel * ROWS + row;
+        let from = (at & !7).min(REELS * ROWS - 8);
+        // Safety: nested arrays of bytes have no padding, and the word ends within them.
+        let word = unsafe { ((self.symbols.as_ptr() as *const u8).add(from) as *const u64).read_unaligned() };
+        (u64::from_le(word) >> (8 * (at - from))) as Symbol
     }
 
     /// Returns the number of ways, which is the product of the reels' heights.

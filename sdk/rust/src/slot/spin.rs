@@ -2,6 +2,7 @@
 
 use super::round::SPIN;
 use super::{AnyScreen, Cells, ExtendedScreen, Kind, Paytable, Role, Round, Screen, Symbol, Win};
+use crate::output::names_apart;
 use crate::{Answer, Name, Output, SHOWS};
 
 /// The bytes that are kept free for the fields of `finish`.
@@ -36,13 +37,11 @@ impl<'a, const REELS: usize, const ROWS: usize, const N: usize> Spin<'a, REELS, 
     pub fn new(mut out: Output<'a>, table: &'a Paytable<N>, screen: &impl AnyScreen<REELS, ROWS>) -> Self {
         let mut falls_end = 0;
         if SHOWS {
-            out.text("{\"v\":1,");
             write_screen(&mut out, &table.names, screen, true);
             write_role(&mut out, table, Role::Wild, WILD, ",\"wild_symbols\":[");
             write_role(&mut out, table, Role::Scatter, SCATTER, ",\"scatter_symbols\":[");
-            out.text(",\"falls\":[");
-            falls_end = out.position();
-            out.text("],\"wins\":[");
+            falls_end = out.position() + ",\"falls\":[".len();
+            out.text(",\"falls\":[],\"wins\":[");
         }
         let reserve = Self::ITEM + ENDING;
         Spin { out, table, falls_end, meters: 0, reserve, feature: None, shows_ways: false, tumbles: 0, listed: false, total: 0 }
@@ -52,13 +51,17 @@ impl<'a, const REELS: usize, const ROWS: usize, const N: usize> Spin<'a, REELS, 
     #[inline(always)]
     pub fn pay(&mut self, wins: impl IntoIterator<Item = Win>, multiplier: u32) -> Cells {
         let mut cells = Cells(0);
-        for mut win in wins {
-            if win.pay > 0 {
-                win.multiplier = win.multiplier.saturating_mul(multiplier);
-                cells |= win.cells;
-                self.add(&win, win.amount(), false);
-            }
-        }
+        // Unlike a `for` loop, `for_each` lets older compilers keep an array of wins out of memory.
+        wins.into_iter().for_each(
+            #[inline(always)]
+            |mut win| {
+                if win.pay > 0 {
+                    win.multiplier = win.multiplier.saturating_mul(multiplier);
+                    cells |= win.cells;
+                    self.add(&win, win.amount(), false);
+                }
+            },
+        );
         cells
     }
 
@@ -99,7 +102,6 @@ impl<'a, const REELS: usize, const ROWS: usize, const N: usize> Spin<'a, REELS, 
         if self.tumbles > 1 {
             self.out.text(",");
         }
-        self.out.text("{");
         write_screen(&mut self.out, &self.table.names, screen, false);
         if self.shows_ways {
             self.out.field(",\"ways\":", screen.parts().0.way_count());
@@ -256,8 +258,12 @@ impl<'a, const REELS: usize, const ROWS: usize, const N: usize> Spin<'a, REELS, 
                 out.field(",\"line\":", number as u64);
                 out.text(",\"rows\":[");
                 for (i, (_, row)) in places {
-                    out.word(b',' as u64, (i > 0) as usize);
-                    out.number(row as u64);
+                    if ROWS <= 10 {
+                        let comma = (i > 0) as usize;
+                        out.word((u16::from_le_bytes(*b",0") as u64 + ((row as u64) << 8)) >> (8 - 8 * comma), 1 + comma);
+                    } else {
+                        out.field(if i > 0 { "," } else { "" }, row as u64);
+                    }
                 }
                 out.text("]");
             }
@@ -306,13 +312,15 @@ fn write_screen<const REELS: usize, const ROWS: usize>(
     first: bool,
 ) {
     let (screen, extended) = screen.parts();
-    out.text("\"grid\":[");
-    for reel in 0..REELS {
-        if reel > 0 {
-            out.text(",");
-        }
-        out.list(names, screen.reel(reel));
+    let names = names_apart(names);
+    out.names_after::<ROWS>(if first { "{\"v\":1,\"grid\":[[" } else { "{\"grid\":[[" }, names, |row| screen.shown(0, row));
+    for reel in 1..REELS {
+        out.names_after::<ROWS>("],[", names, |row| screen.shown(reel, row));
     }
+    if screen.multiplied().is_empty() && extended.is_none() {
+        return out.text("]]");
+    }
+    out.text("]");
     if !screen.multiplied().is_empty() {
         out.text("],\"multipliers\":[");
         for (i, (reel, row)) in Screen::<REELS, ROWS>::places(screen.multiplied()).enumerate() {
@@ -341,14 +349,18 @@ fn write_screen<const REELS: usize, const ROWS: usize>(
 /// Lists the symbols of a role, apart from the one whose name says it.
 #[inline(always)]
 fn write_role<const N: usize>(out: &mut Output, table: &Paytable<N>, role: Role, known: Name, key: &str) {
-    let mut any = false;
+    let mut any = false; // the compiler calculates it for a constant paytable
     for symbol in 0..N {
-        if table.roles[symbol] == role && !table.names[symbol].is(known) {
-            out.text(if core::mem::replace(&mut any, true) { "," } else { key });
-            out.name(&table.names[symbol]);
-        }
+        any |= (table.roles[symbol] == role) & !table.names[symbol].is(known);
     }
     if any {
+        let mut before = key;
+        for symbol in 0..N {
+            if table.roles[symbol] == role && !table.names[symbol].is(known) {
+                out.text(core::mem::replace(&mut before, ","));
+                out.name(&table.names[symbol]);
+            }
+        }
         out.text("]");
     }
 }
