@@ -48,7 +48,10 @@ func (x *walker) tally(a *action, st *gamelogic.Step) {
 		t = &partTally{}
 		x.parts[odds] = t
 	}
-	x.w.reader.step(t, st, &x.out) // it keeps no state for a module
+	if x.reader == nil {
+		x.reader = new(*x.w.reader) // a reader remembers wins, so workers cannot share one
+	}
+	x.reader.step(t, st, &x.out)
 	if x.readBytes += leastReadBytes + uint64(len(x.out.Presentation)); x.readBytes >= collectEveryBytes {
 		x.collectParts(a)
 	}

@@ -35,6 +35,7 @@ type walker struct {
 
 	parts     partsByOdds // not yet collected; nil unless the breakdown needs the current branch
 	readBytes uint64      // that were read for parts
+	reader    *winReader  // this worker's copy of the walk's, once it has tallied
 }
 
 func (w *walk) newWalker(sim *gamelogic.Simulator) *walker {
