@@ -1,4 +1,7 @@
 //! The I/O block and the implementations of the module's exports.
+//!
+//! Cargo skips link-time optimization for a crate that is also an rlib, as a game is. The kit
+//! therefore marks the functions of a step for inlining.
 
 use crate::output::SIZE;
 use crate::{Advise, Draws, Game, Input, Output, Refusal};
@@ -20,10 +23,12 @@ impl Block {
     }
 
     /// Returns the bytes that the host reads and writes.
+    #[inline(always)]
     pub fn bytes(&mut self) -> &mut [u8; IO] {
         &mut self.0
     }
 
+    #[inline(always)]
     fn halves(&mut self) -> (&[u8], &mut [u8; SIZE]) {
         let (input, output) = self.0.split_at_mut(OUTPUT);
         match output.try_into() {
@@ -76,6 +81,7 @@ pub fn advise<G: Advise>(block: &mut Block, length: i32) -> i32 {
 }
 
 /// Parses the input header. Returns None if its version or lengths are invalid.
+#[inline(always)]
 fn read(block: &[u8], length: i32) -> Option<Input<'_>> {
     let length = length as usize; // a negative length wraps and is rejected below
     if length < HEADER || length > block.len() {
@@ -95,6 +101,7 @@ fn read(block: &[u8], length: i32) -> Option<Input<'_>> {
     })
 }
 
+#[inline(always)]
 fn get32(b: &[u8], at: usize) -> u32 {
     u32::from_le_bytes([b[at], b[at + 1], b[at + 2], b[at + 3]])
 }

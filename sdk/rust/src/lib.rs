@@ -216,11 +216,13 @@ mod host {
 
 #[cfg(target_arch = "wasm32")]
 impl Draws for HostDraws {
+    #[inline(always)]
     fn draw(&mut self, bound: u32) -> u32 {
         // Safety: the import only takes and returns integers.
         unsafe { host::draw(bound) }
     }
 
+    #[inline(always)]
     fn draw_many(&mut self, bounds: &mut [u32]) {
         let p = bounds.as_mut_ptr();
         // Safety: the host accesses only the given length of the slice, and the

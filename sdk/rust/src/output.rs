@@ -77,12 +77,14 @@ pub(crate) fn names_apart(names: &[Name]) -> &[Name] {
 pub struct Answer(i32);
 
 impl Answer {
+    #[inline(always)]
     pub(crate) fn code(&self) -> i32 {
         self.0
     }
 }
 
 impl<'a> Output<'a> {
+    #[inline(always)]
     pub(crate) fn new(bytes: &'a mut [u8; SIZE]) -> Output<'a> {
         let start = bytes.as_mut_ptr();
         let (at, stop) = (start.wrapping_add(HEADER), start.wrapping_add(HEADER + MAX_PRESENTATION + 1));
@@ -96,6 +98,7 @@ impl<'a> Output<'a> {
     }
 
     /// Writes the state for the next step. Call it at most once, before any presentation.
+    #[inline]
     pub fn state(&mut self, state: &[u8]) {
         if self.position() != HEADER || state.len() > MAX_STATE {
             self.at = self.stop;
@@ -266,11 +269,13 @@ impl<'a> Output<'a> {
     }
 
     /// Closes the round with this step's win.
+    #[inline(always)]
     pub fn close(self, win_minor: i64) -> Answer {
         self.answer(win_minor, 1, 0)
     }
 
     /// Keeps the round open. Bit i of `actions` offers the action with id i.
+    #[inline(always)]
     pub fn keep_open(self, win_minor: i64, actions: u32) -> Answer {
         self.answer(win_minor, 0, actions)
     }
