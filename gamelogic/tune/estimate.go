@@ -103,15 +103,3 @@ func (e estimate) interval(of func(line []float64) float64) Interval {
 func (e estimate) after(change []float64) Interval {
 	return e.interval(func(line []float64) float64 { return line[0] + dot(change, line[1:]) })
 }
-
-// slopes returns the slopes that differ clearly from 0, and 0 for the others, so that the solver
-// does not follow noise.
-func (e estimate) slopes() []float64 {
-	slopes := make([]float64, len(e[0])-1)
-	for k := range slopes {
-		if x := e.interval(func(line []float64) float64 { return line[1+k] }); math.Abs(x.Value) > max(1.5*x.Half, 1e-12) {
-			slopes[k] = x.Value
-		}
-	}
-	return slopes
-}

@@ -35,43 +35,45 @@ type fit struct {
 	stage    int
 }
 
-// run returns once the goals are met within the margin, or one cannot be. With anyOutcome, it
-// continues to the margin in both cases.
-func (f *fit) run(ctx context.Context, anyOutcome bool) error {
+// run returns once the goals are met within the margin, or one cannot be.
+func (f *fit) run(ctx context.Context) error {
 	wanted := map[*mode]int{}
 	for range maxStages {
 		if err := f.measure(ctx, wanted); err != nil {
 			return err
 		}
 		o := f.step()
-		widest, search := o.widest(), max(coarse, f.margin)
+		widest, enough := o.widest(), f.margin
 		f.progress(Progress{Stage: f.stage, Half: widest})
-		outOfReach := o.missed && o.settled && widest <= search/2 && !anyOutcome
-		if outOfReach || widest <= f.margin && (o.linear || anyOutcome && o.settled) {
+		last := o.linear && o.settled
+		if o.missed {
+			enough, last = o.certain, o.settled
+		}
+		if last && widest <= enough {
 			return nil
 		}
 		clear(wanted)
-		if o.linear && widest <= 2*f.margin {
+		if last && widest <= 1.6*enough {
 			for m, half := range o.half {
-				if half > f.margin {
-					wanted[m] = int(math.Ceil(float64(len(m.replicates))*math.Pow(half/f.margin, 2))) + 1
+				if half > enough {
+					wanted[m] = int(math.Ceil(float64(len(m.replicates))*math.Pow(half/enough, 2))) + 1
 				}
 			}
 			continue
 		}
-		next := f.margin
-		switch {
-		case !o.settled:
-			next = search
-		case widest > 5*f.margin:
-			next = max(widest/4, 4*f.margin)
+		// It is cheaper to fall short in the last stage, and add replicates, than to overshoot.
+		next := 1.15 * enough
+		if !o.settled || widest > 2*coarse {
+			next = max(min(coarse, widest/1.2), enough)
+		} else if widest > 5*enough {
+			next = max(widest/4, 4*enough)
 		}
 		for m, half := range o.half {
 			// Even draws make a replicate's variance fall faster than its size grows.
 			growth := float64(len(m.replicates)) / replicates * math.Pow(half/next, 2)
 			m.size *= math.Exp2(min(5, max(0, math.Round(0.85*math.Log2(growth)))))
 		}
-		if widest <= 2*search {
+		if widest <= 2*coarse {
 			f.move()
 		}
 		f.forget()
@@ -115,15 +117,14 @@ func (f *fit) measure(ctx context.Context, wanted map[*mode]int) error {
 		m := requests[i].mode
 		m.replicates = append(m.replicates, r.replicate)
 		m.planner.add(r)
-		shares, err := f.tables.learn(r.unknownTables)
-		if err != nil {
+		if err := f.tables.learn(r.unknownTables); err != nil {
 			return err
-		}
-		for v := range f.shares {
-			f.shares[v] = append(f.shares[v], shares...)
 		}
 	}
 	if len(f.tables) > known { // the replicates have no slopes for a new table
+		for v, shares := range f.shares {
+			f.shares[v] = append(shares, f.tables.source()[len(shares):]...)
+		}
 		f.forget()
 		return f.measure(ctx, nil)
 	}

@@ -13,7 +13,7 @@ type mode struct {
 	stake  int64
 	edges  []float64 // the largest win of each range of wins, the last being the maximum win alone
 
-	size       float64 // the rounds of a replicate, for all variants together; a power of two, which suits Sobol points
+	size       float64     // the rounds of a replicate, for all variants together; a power of two, which suits Sobol points
 	replicates []replicate // at the current shares
 	planner    *planner
 }
@@ -43,4 +43,3 @@ func (m *mode) unmeasured() *mode {
 
 // cost returns the cost of a round, in the units of wins.
 func (m *mode) cost() float64 { return float64(m.stake) * float64(m.CostX100) / 100 }
-

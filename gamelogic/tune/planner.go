@@ -54,7 +54,9 @@ func (p *planner) add(r response) {
 // plan gives each state repeats in proportion to its standard deviation, which is Neyman's allocation.
 func (p *planner) plan() {
 	keys := slices.DeleteFunc(slices.Collect(maps.Keys(p.states)), func(key float64) bool { return key <= opening || p.states[key].count < leastSpins })
-	slices.SortFunc(keys, func(a, b float64) int { return cmp.Or(cmp.Compare(p.states[b].count, p.states[a].count), cmp.Compare(a, b)) })
+	slices.SortFunc(keys, func(a, b float64) int {
+		return cmp.Or(cmp.Compare(p.states[b].count, p.states[a].count), cmp.Compare(a, b))
+	})
 	keys = append([]float64{others, opening}, keys[:min(len(keys), mostPlans)]...)
 	var later spins
 	for _, key := range keys {

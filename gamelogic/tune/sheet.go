@@ -11,7 +11,7 @@ import (
 	"github.com/edgereel/edgereel/gamelogic/gate"
 )
 
-// Figures are the measured figures of a mode. Odds are nil if the event did not occur.
+// Figures are the measured figures of a mode. Odds are null if the event did not occur.
 type Figures struct {
 	Mode         string    `json:"mode"`
 	RTP          Interval  `json:"rtp"`
@@ -39,9 +39,13 @@ func (f *fit) tuned(v int, cfg *Config) Tuned {
 	for _, mode := range f.modes {
 		figures, declared := f.describe(mode, v, change)
 		t.Modes, t.Sheet.Modes = append(t.Modes, figures), append(t.Sheet.Modes, declared)
-		intervals = append(intervals, fmt.Sprintf("%s %.6f ± %.6f", mode.Name, figures.RTP.Value, figures.RTP.Half))
+		odds := "maximum win not reached"
+		if x := figures.MaxWinOneIn; x != nil {
+			odds = fmt.Sprintf("probability of the maximum win ± %.0f %%", 100*x.Half/x.Value)
+		}
+		intervals = append(intervals, fmt.Sprintf("%s: RTP %.6f ± %.6f, %s", mode.Name, figures.RTP.Value, figures.RTP.Half, odds))
 	}
-	t.Sheet.Method = fmt.Sprintf("studio tune with seed %d, from native samples of each state's spin; RTP at 99 %% confidence: %s", cfg.Seed, strings.Join(intervals, ", "))
+	t.Sheet.Method = fmt.Sprintf("studio tune with seed %d, from native samples of each state's spin, at 99 %% confidence; %s", cfg.Seed, strings.Join(intervals, "; "))
 	return t
 }
 

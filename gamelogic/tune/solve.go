@@ -12,11 +12,13 @@ type equation struct {
 	gap, slack float64
 }
 
+// mostFactor is the most by which one step multiplies or divides a share.
+const mostFactor = 10
+
 // solve returns the smallest relative change of the shares that satisfies the equations, or comes
 // closest. The change keeps each table's sum, and stays where a linear estimate is still useful.
 // It is the active-set method for a quadratic program.
 func (ts tables) solve(shares []float64, equations []equation) []float64 {
-	const mostFactor = 10
 	n := len(shares)
 	change, low, high, bound := make([]float64, n), ts.floors(), make([]float64, n), make([]bool, n)
 	for k, share := range shares {
@@ -40,11 +42,11 @@ func (ts tables) solve(shares []float64, equations []equation) []float64 {
 			bound[blocker] = true
 			continue
 		}
-		pulledInward := -1
+		pulledInward, strongest := -1, 1e-12
 		for k, x := range wanted {
 			atLow := change[k]-low[k] < high[k]-change[k]
-			if bound[k] && math.Abs(x-change[k]) > 1e-12 && atLow == (x > change[k]) {
-				pulledInward = k
+			if pull := math.Abs(x - change[k]); bound[k] && pull > strongest && atLow == (x > change[k]) {
+				pulledInward, strongest = k, pull
 			}
 		}
 		if pulledInward < 0 {
@@ -106,20 +108,18 @@ func (ts tables) solveFree(shares []float64, equations []equation, current []flo
 	return wanted
 }
 
-// eliminate solves a positive definite system, whose last column is its right side.
+// eliminate solves a positive definite system, whose last column is its right side. The system is
+// nearly singular if goals contradict each other, so it needs back substitution, which is stable.
 func eliminate(system [][]float64) []float64 {
+	n := len(system)
 	for i, pivot := range system {
-		for j, row := range system {
-			if factor := row[i] / pivot[i]; j != i {
-				for k := range row {
-					row[k] -= factor * pivot[k]
-				}
-			}
+		for _, row := range system[i+1:] {
+			addScaled(row, -row[i]/pivot[i], pivot)
 		}
 	}
-	solution := make([]float64, len(system))
-	for i, row := range system {
-		solution[i] = row[len(system)] / row[i]
+	solution := make([]float64, n)
+	for i, row := range slices.Backward(system) {
+		solution[i] = (row[n] - dot(solution[i+1:], row[i+1:n])) / row[i]
 	}
 	return solution
 }

@@ -25,9 +25,9 @@ func (f *fit) isMissed(miss, half float64) bool { return miss > f.margin/2+half 
 // The slack of a goal gives it its priority. An extreme is a goal that cannot be met, and that
 // only pulls a figure as far as the others allow.
 const (
-	rtpSlack     = 1e-12
-	otherSlack   = 1e-9
-	extremeSlack = 1e-6
+	rtpSlack     = 1e-10
+	otherSlack   = 1e-8
+	extremeSlack = 1e-3
 )
 
 // outlook says what a stage has shown. Its distances are in the units of the RTP.
@@ -35,7 +35,9 @@ type outlook struct {
 	half    map[*mode]float64 // the widest interval of each mode, widened by the room that its goals leave
 	settled bool              // the step is within the noise
 	linear  bool              // the step is so short that its effect needs no new measurement
-	missed  bool              // a goal is clearly out of reach
+	missed  bool              // a goal is not met after the step
+	// certain is the precision at which a miss is believed, because slopes that are still hidden in the noise cannot make up for it.
+	certain float64
 }
 
 func (o *outlook) widest() (half float64) {
@@ -51,21 +53,35 @@ func (f *fit) step() outlook {
 	f.changes = nil
 	for v, goals := range f.goals {
 		var estimates []estimate
-		var equations []equation
 		for _, g := range goals {
-			e := f.estimate(g.mode, v, g.figure)
-			estimates = append(estimates, e)
-			equations = append(equations, equation{slopes: e.slopes(), gap: g.value - e.after(nil).Value, slack: g.slack * g.unit * g.unit})
+			estimates = append(estimates, f.estimate(g.mode, v, g.figure))
+		}
+		var equations []equation
+		for i, slopes := range f.tables.clearSlopes(f.shares[v], estimates) {
+			g := goals[i]
+			equations = append(equations, equation{slopes: slopes, gap: g.value - estimates[i].after(nil).Value, slack: g.slack * g.unit * g.unit})
 		}
 		change := f.tables.solve(f.shares[v], equations)
 		f.changes = append(f.changes, change)
+		for k, x := range change {
+			o.settled = o.settled && x <= mostFactor/2*f.shares[v][k] // a small share may need several steps to have an effect
+		}
 		for i, g := range goals {
 			miss, half := g.miss(estimates[i].after(change))
-			o.settled = o.settled && math.Abs(dot(change, equations[i].slopes))/g.unit <= max(2*half, coarse/2)
-			o.linear = o.linear && f.curvature(v, g, change, equations[i].slopes) <= f.margin/10
-			o.missed = o.missed || f.isMissed(miss, half)
-			if half <= f.margin && !f.isMissed(miss, half) {
+			_, measured := g.miss(estimates[i].after(nil))
+			linear := f.curvature(v, g, change, equations[i].slopes) <= f.margin/10
+			o.linear = o.linear && linear
+			o.settled = o.settled && math.Abs(dot(change, equations[i].slopes))/g.unit <= max(2*measured, coarse/2)
+			switch {
+			case g.slack == extremeSlack:
+			case f.isMissed(miss, half):
+				o.missed, o.certain = true, max(o.certain, coarse/5, min(coarse, miss/40))
+			case half <= f.margin:
 				half *= f.margin / max(f.margin-miss, f.margin/4)
+			}
+			// The noise of a long step does not last, because the next stage measures where it ends.
+			if !linear || measured > 2*f.margin {
+				half = measured
 			}
 			o.half[g.mode] = max(o.half[g.mode], half)
 		}
@@ -73,7 +89,7 @@ func (f *fit) step() outlook {
 			// A maximum win that has not occurred in these rounds adds at most this much, at 99% confidence.
 			// Its root shrinks with the rounds as an interval does, and reaches the margin together with it.
 			unseen := math.Log(100) * m.edges[len(m.edges)-1] / m.cost() / (m.size * float64(len(m.replicates)))
-			o.half[m] = max(o.half[m], f.estimate(m, v, RTP).after(change).Half, math.Sqrt(unseen*f.margin))
+			o.half[m] = max(o.half[m], f.estimate(m, v, RTP).after(nil).Half, math.Sqrt(unseen*f.margin))
 		}
 	}
 	return o

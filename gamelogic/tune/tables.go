@@ -21,8 +21,8 @@ type table struct {
 
 type tables []table
 
-// learn adds the tables that the sampler has met, and returns the shares of their weights.
-func (ts *tables) learn(unknown string) (shares []float64, err error) {
+// learn adds the tables that the sampler has met.
+func (ts *tables) learn(unknown string) (err error) {
 	for text := range strings.SplitSeq(unknown, ";") {
 		fields := strings.Fields(text)
 		if len(fields) < 3 || slices.ContainsFunc(*ts, func(t table) bool { return t.name == fields[0] }) {
@@ -31,19 +31,26 @@ func (ts *tables) learn(unknown string) (shares []float64, err error) {
 		numbers := make([]float64, len(fields)-1)
 		for i := range numbers {
 			if numbers[i], err = strconv.ParseFloat(fields[i+1], 64); err != nil {
-				return nil, fmt.Errorf("read the sampler's table: %w", err)
+				return fmt.Errorf("read the sampler's table: %w", err)
 			}
 		}
 		t := table{name: fields[0], source: numbers[1:], from: ts.size(), to: ts.size() + int(numbers[0])}
 		if t.to > MaxWeights {
-			return nil, fmt.Errorf("more than %d weights may change: fix some with only_first, or use fewer tunable tables", MaxWeights)
-		}
-		for _, weight := range t.source[:t.to-t.from] {
-			shares = append(shares, weight/sum(t.source))
+			return fmt.Errorf("more than %d weights may change: fix some with only_first, or use fewer tunable tables", MaxWeights)
 		}
 		*ts = append(*ts, t)
 	}
-	return shares, nil
+	return nil
+}
+
+// source returns the shares of the weights in the source code.
+func (ts tables) source() (shares []float64) {
+	for _, t := range ts {
+		for _, weight := range t.source[:t.to-t.from] {
+			shares = append(shares, weight/sum(t.source))
+		}
+	}
+	return shares
 }
 
 func (ts tables) size() int {

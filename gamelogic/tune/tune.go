@@ -9,7 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math"
+	"maps"
 	"math/rand/v2"
 	"slices"
 
@@ -82,7 +82,7 @@ func Run(ctx context.Context, cfg Config) (*Result, error) {
 		}
 		f.goals = append(f.goals, goals)
 	}
-	if err := f.run(ctx, false); err != nil {
+	if err := f.run(ctx); err != nil {
 		return nil, err
 	}
 	r := &Result{}
@@ -116,24 +116,29 @@ func (f *fit) goalOf(t Target) goal {
 // missed returns the targets of a variant that are out of reach. One that only gives way to another is left out.
 func (f *fit) missed(ctx context.Context, v int, variant Variant) ([]Missed, error) {
 	var met []goal
-	misses := make([]float64, len(f.goals[v]))
+	nearest := map[int]Interval{}
 	for i, g := range f.goals[v] {
-		if miss, half := g.miss(f.estimate(g.mode, v, g.figure).after(f.changes[v])); f.isMissed(miss, half) {
-			misses[i] = miss
+		if x := f.estimate(g.mode, v, g.figure).after(f.changes[v]); f.isMissed(g.miss(x)) {
+			nearest[i] = x
 		} else {
 			g.slack = rtpSlack
 			met = append(met, g)
 		}
 	}
 	var outside, conflicting []Missed
-	for i, g := range f.goals[v] {
-		if misses[i] == 0 {
-			continue
-		}
-		low, high, err := f.span(ctx, v, g, met, &variant.Targets[i], max(f.margin, min(coarse/2, misses[i]/2)))
+	for _, i := range slices.Sorted(maps.Keys(nearest)) {
+		g := f.goals[v][i]
+		low, high, err := f.span(ctx, g, met, &variant.Targets[i])
 		if err != nil {
 			return nil, err
 		}
+		// The search for the target has measured one end more precisely, unless another target pulled at it too.
+		if x := nearest[i]; x.Value < g.value && (len(nearest) == 1 || x.Value > high.Value) {
+			high = x
+		} else if x.Value > g.value && (len(nearest) == 1 || x.Value < low.Value) {
+			low = x
+		}
+		low.Value, high.Value = max(0, min(low.Value, high.Value)), max(low.Value, high.Value)
 		m := Missed{Variant: variant.Name, Target: variant.Targets[i], Low: low, High: high}
 		if g.figure == Feature {
 			m.Low, m.High = high.inverse(), low.inverse()
@@ -151,10 +156,10 @@ func (f *fit) missed(ctx context.Context, v int, variant Variant) ([]Missed, err
 }
 
 // span measures the least and the most that a figure can be while other goals are met.
-func (f *fit) span(ctx context.Context, v int, g goal, met []goal, t *Target, margin float64) (low, high Interval, err error) {
+func (f *fit) span(ctx context.Context, g goal, met []goal, t *Target) (low, high Interval, err error) {
 	ends := *f
-	ends.margin, ends.stage, ends.modes, ends.goals, ends.tables = margin, 0, nil, make([][]goal, 2), slices.Clone(f.tables)
-	ends.shares = [][]float64{slices.Clone(f.shares[v]), slices.Clone(f.shares[v])}
+	ends.margin, ends.stage, ends.modes, ends.goals, ends.tables = coarse/2, 0, nil, make([][]goal, 2), slices.Clone(f.tables)
+	ends.shares = [][]float64{f.tables.source(), f.tables.source()}
 	ends.progress = func(p Progress) { p.Range = t; f.progress(p) }
 	copies := map[*mode]*mode{}
 	for end, direction := range []float64{-1, 1} {
@@ -169,10 +174,9 @@ func (f *fit) span(ctx context.Context, v int, g goal, met []goal, t *Target, ma
 			ends.goals[end] = append(ends.goals[end], x)
 		}
 	}
-	if err := ends.run(ctx, true); err != nil {
+	if err := ends.run(ctx); err != nil {
 		return low, high, err
 	}
 	low, high = ends.estimate(copies[g.mode], 0, g.figure).after(ends.changes[0]), ends.estimate(copies[g.mode], 1, g.figure).after(ends.changes[1])
-	low.Value, high.Value = math.Max(0, min(low.Value, high.Value)), max(low.Value, high.Value)
 	return low, high, nil
 }

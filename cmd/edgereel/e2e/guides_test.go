@@ -68,7 +68,7 @@ func followTutorial(t *testing.T, bin, page string) {
 	for i, b := range blocks {
 		cmd := r.command(b)
 		cmd.Dir = dir
-		if strings.Contains(b.script, "studio build") || strings.Contains(b.script, "cargo ") {
+		if strings.Contains(b.script, "studio build") || strings.Contains(b.script, "studio tune") || strings.Contains(b.script, "cargo ") {
 			// Compilers keep their settings and caches in the real home directory.
 			cmd.Env = append(os.Environ(), "PATH="+filepath.Dir(bin)+string(os.PathListSeparator)+os.Getenv("PATH"))
 		}

@@ -126,6 +126,7 @@ func jsonOutputs() []jsonOutput {
 		{"ledger export-round", "One round as recorded in the journal, for `round verify`. The exit code is 10 when no journal has it.", "gamelogic/record", "Round"},
 		{"studio init", "", studio, "InitReport"},
 		{"studio build", "The exit code is 10 when `admitted` is false. If the build fails, no JSON is printed.", studio, "BuildReport"},
+		{"studio tune", "The exit code is 10 when `missed` is not empty.", studio, "TuneReport"},
 		{"studio inspect", "The exit code is 10 when `admitted` is false.", studio, "InspectReport"},
 		{"studio try", "A line for each step. The exit code is 10, and nothing is printed, when `--until` found no round.", studio, "TryReport"},
 		{"studio simulate", "", studio, "SimulateReport"},

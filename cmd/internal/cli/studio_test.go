@@ -13,6 +13,7 @@ import (
 	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/gamelogic/breakdown"
 	"github.com/edgereel/edgereel/gamelogic/gate"
+	"github.com/edgereel/edgereel/gamelogic/tune"
 	"github.com/edgereel/edgereel/testkit/tier"
 )
 
@@ -23,6 +24,20 @@ func studioOutputs() map[string]any {
 		"studio-build": studio.BuildReport{
 			Schema: 1, Language: "rust", Compiler: "rustc 1.63.0, wasm32-unknown-unknown", Out: "game.wasm", Bytes: 7240, ModuleDigest: exampleDigest,
 			Admitted: true, ID: "owl-run", Version: "0.1.0",
+		},
+		"studio-tune": studio.TuneReport{
+			Schema: 1, Seed: 1, Margin: 0.001, Tables: []string{"base"},
+			Variants: []studio.TunedVariant{{
+				Variant: "94", ID: "coin-lake-94", Dir: "variants/94", ModuleDigest: exampleDigest,
+				Modes: []tune.Figures{{
+					Mode: "base", RTP: tune.Interval{Value: 0.94, Half: 0.0009}, HitFrequency: tune.Interval{Value: 0.28, Half: 0.0001},
+					FeatureOneIn: &tune.Interval{Value: 150, Half: 0.2}, MaxWinOneIn: &tune.Interval{Value: 2900000, Half: 400000}, SD: 6.7,
+				}},
+			}},
+			Missed: []tune.Missed{{
+				Variant: "99", Target: tune.Target{Mode: "base", Figure: tune.RTP, Value: 0.99},
+				Low: tune.Interval{Value: 0.88, Half: 0.008}, High: tune.Interval{Value: 0.975, Half: 0.003},
+			}},
 		},
 		"studio-inspect": &studio.InspectReport{
 			Schema: 1, ModuleDigest: exampleDigest, Bytes: 1466, Admitted: true, ABI: "1", ABIMinor: 1, Profile: "pure", Advises: true,

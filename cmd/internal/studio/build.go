@@ -15,11 +15,11 @@ import (
 
 // Build holds the flags of `edgereel studio build`.
 type Build struct {
-	Dir   string `arg:"" optional:"" help:"The project." default:"." placeholder:"DIR" type:"existingdir"`
-	Out   string `help:"The module to write; default is game.wasm in the project." short:"o" placeholder:"F" type:"path"`
+	Dir     string `arg:"" optional:"" help:"The project." default:"." placeholder:"DIR" type:"existingdir"`
+	Out     string `help:"The module to write; default is game.wasm in the project." short:"o" placeholder:"F" type:"path"`
 	Variant string `help:"Build a variant that tune has written; its module goes to variants/NAME." placeholder:"NAME"`
-	Debug bool   `help:"Keep the names of functions, so that a trap can name them. This changes the module's digest and can change its fuel."`
-	JSON  bool   `help:"Print JSON, see docs/cli-json.md."`
+	Debug   bool   `help:"Keep the names of functions, so that a trap can name them. This changes the module's digest and can change its fuel."`
+	JSON    bool   `help:"Print JSON, see docs/cli-json.md."`
 }
 
 // BuildReport is what --json prints.

@@ -34,7 +34,6 @@ game = { package = %q, path = "../.." }
 edgereel = { path = %q }
 
 [profile.release]
-lto = true
 codegen-units = 1
 panic = "abort"
 `

@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"path/filepath"
 	"runtime"
+	"time"
 
 	"github.com/edgereel/edgereel/gamelogic/tune"
 	"github.com/edgereel/edgereel/internal/textfile"
@@ -60,6 +61,7 @@ func (t *Tune) Do(ctx context.Context, out io.Writer, p *Progress) error {
 	} else if err != nil {
 		return fmt.Errorf("%w: %w", ErrUsage, err)
 	}
+	p.say("building the game")
 	source, err := buildSource(ctx, t.Dir, p.Out)
 	if err != nil {
 		return err
@@ -77,6 +79,7 @@ func (t *Tune) Do(ctx context.Context, out io.Writer, p *Progress) error {
 		Variants: []TunedVariant{}, Missed: append([]tune.Missed{}, result.Missed...),
 	}
 	for _, v := range result.Variants {
+		p.say("building variant %s", v.Sheet.Variant)
 		written, err := writeVariant(ctx, t.Dir, source, v, p)
 		if err != nil {
 			return fmt.Errorf("variant %s: %w", v.Sheet.Variant, err)
@@ -114,22 +117,25 @@ func (t *Tune) solve(ctx context.Context, cfg tune.Config, p *Progress) (*tune.R
 	return result, nil
 }
 
-// followTuning returns a function that shows the progress of each long stage, and each precision that is reached.
+// followTuning returns a function that shows the progress of long stages, and each better precision.
 func (p *Progress) followTuning() func(tune.Progress) {
-	told, ranged := 0.05, (*tune.Target)(nil)
+	var ranged *tune.Target
+	var begun time.Time
+	best := 0.05
 	return func(x tune.Progress) {
 		if x.Range != ranged {
 			ranged = x.Range
 			p.say("the %s of mode %s is out of reach, so its range is measured", ranged.Figure, ranged.Mode)
 		}
-		if x.Done == 1 {
+		switch {
+		case x.Done == 1:
+			begun = p.Now()
 			p.begin(fmt.Sprintf("stage %d", x.Stage))
-		}
-		if long := told < 0.05 && x.Range == nil; x.Total > 0 && (p.Live || long && p.begun.IsZero() || long && p.Now().Sub(p.begun).Seconds() > 5) {
+		case x.Total > 0 && (p.Live || p.Now().Sub(begun) > 5*time.Second):
 			p.tell(uint64(x.Done), uint64(x.Total)) //nolint:gosec // counts
-		} else if x.Total == 0 && x.Half < told && x.Range == nil {
-			told = x.Half
-			p.say("stage %d has measured every figure to within %.3f points", x.Stage, 100*x.Half)
+		case x.Total == 0 && x.Half < best && x.Range == nil:
+			best = x.Half
+			p.say("stage %d has reached a margin of %.3f points", x.Stage, 100*x.Half)
 		}
 	}
 }

@@ -3,6 +3,7 @@ package studio
 import (
 	"fmt"
 	"io"
+	"math"
 	"path/filepath"
 	"strings"
 	"text/tabwriter"
@@ -23,12 +24,11 @@ type TuneReport struct {
 
 // TunedVariant is a variant that tune has written.
 type TunedVariant struct {
-	Variant      string              `json:"variant"`
-	ID           string              `json:"id"`
-	Dir          string              `json:"dir"` // has weights.json, par.json and game.wasm
-	ModuleDigest string              `json:"module_digest"`
-	Weights      map[string][]uint32 `json:"weights"` // by table
-	Modes        []tune.Figures      `json:"modes"`
+	Variant      string         `json:"variant"`
+	ID           string         `json:"id"`
+	Dir          string         `json:"dir"` // has weights.json, par.json and game.wasm
+	ModuleDigest string         `json:"module_digest"`
+	Modes        []tune.Figures `json:"modes"`
 }
 
 func (r *TuneReport) print(out io.Writer) {
@@ -38,15 +38,19 @@ func (r *TuneReport) print(out io.Writer) {
 	}
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "variant\tmode\tRTP\thit frequency\tbonus, 1 in\tmaximum win, 1 in\tSD")
-	unreached := false
+	unreached, rough := false, false
 	for _, v := range r.Variants {
 		for _, m := range v.Modes {
 			fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\t%s\t%.2f\n", v.Variant, m.Mode, percentWithin(m.RTP), percentWithin(m.HitFrequency), oddsWithin(m.FeatureOneIn, 1), oddsWithin(m.MaxWinOneIn, 0), m.SD)
 			unreached = unreached || m.MaxWinOneIn == nil
+			rough = rough || m.MaxWinOneIn != nil && isRough(m.MaxWinOneIn)
 		}
 	}
 	table.Flush()
 	fmt.Fprintf(out, "The intervals are at 99%% confidence, with seed %d.\n", r.Seed)
+	if rough {
+		fmt.Fprintln(out, "Rough odds come from a few wins, and may be off severalfold. A smaller --margin improves them.")
+	}
 	if unreached {
 		fmt.Fprintln(out, "A maximum win was never reached, so its sheet has no odds for it. Lower max_win_x, or make large wins likelier.")
 	}
@@ -81,9 +85,14 @@ func percentWithin(x tune.Interval) string {
 	return fmt.Sprintf("%.3f%% ± %.3f", 100*x.Value, 100*x.Half)
 }
 
+func isRough(odds *tune.Interval) bool { return odds.Half > odds.Value/2 }
+
 func oddsWithin(x *tune.Interval, decimals int) string {
 	if x == nil || x.Value > 1e14 {
 		return "never"
+	}
+	if digit := math.Pow10(int(math.Log10(x.Value))); isRough(x) {
+		return fmt.Sprintf("roughly %.0f", math.Round(x.Value/digit)*digit)
 	}
 	return fmt.Sprintf("%.*f ± %.*f", decimals, x.Value, decimals, x.Half)
 }

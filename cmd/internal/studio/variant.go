@@ -121,5 +121,5 @@ func writeVariant(ctx context.Context, project string, source *InspectReport, v 
 	if err != nil {
 		return TunedVariant{}, err
 	}
-	return TunedVariant{Variant: v.Sheet.Variant, ID: built.Manifest.ID, Dir: dir, ModuleDigest: built.ModuleDigest, Weights: v.Weights, Modes: v.Modes}, nil
+	return TunedVariant{Variant: v.Sheet.Variant, ID: built.Manifest.ID, Dir: dir, ModuleDigest: built.ModuleDigest, Modes: v.Modes}, nil
 }

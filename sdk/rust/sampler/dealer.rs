@@ -57,7 +57,8 @@ impl<'a> Dealer<'a> {
     /// Changes to the weights of a variant.
     pub fn use_variant(&mut self, variant: usize) {
         self.shares = &self.all_shares[variant];
-        self.ratios = self.shares.iter().enumerate().map(|(i, own)| Each::from(self.all_shares.iter().map(|other| other[i] / own))).collect();
+        self.ratios =
+            self.shares.iter().enumerate().map(|(i, own)| Each::from(self.all_shares.iter().map(|other| other[i] / own))).collect();
         self.tables.clear();
     }
 

@@ -104,7 +104,13 @@ impl States {
         }
         if self.slots[slot] == 0 && self.list.len() < MOST {
             self.slots[slot] = self.list.len() as u16;
-            self.list.push(State { key, plan: self.list[OTHERS].plan, sequence: Some(points.new_sequence()), report: [0.0; 5], sums: None });
+            self.list.push(State {
+                key,
+                plan: self.list[OTHERS].plan,
+                sequence: Some(points.new_sequence()),
+                report: [0.0; 5],
+                sums: None,
+            });
         }
         self.slots[slot] as usize
     }

@@ -64,10 +64,11 @@ impl Walk<'_> {
             fail(format_args!("a round is still open after {MOST_STEPS} steps"));
         }
         let at = self.find(&place);
-        // A round's level says how near it is to the maximum win.
-        let level = ((place.won as f32 / self.max_win as f32).sqrt() * (self.levels.len() - 1) as f32) as u32 as usize;
-        self.levels[level] += place.weight;
         let plan = self.states.list[at].plan;
+        // A round's level says how near its expected win is to the maximum.
+        let nearness = ((place.won as f32 + plan.value as f32) / self.max_win as f32).min(1.0);
+        let level = (nearness.sqrt() * (self.levels.len() - 1) as f32) as u32 as usize;
+        self.levels[level] += place.weight;
         let repeats = (place.weight * plan.repeats.max(self.request.level_repeats[level])).clamp(1.0, MOST_REPEATS) as u32;
         place.weight /= repeats as f64;
         (self.repeat(&place, at, repeats as u64), plan.value)
@@ -149,7 +150,10 @@ impl Walk<'_> {
         let word = |at: usize| u32::from_le_bytes([output[at], output[at + 1], output[at + 2], output[at + 3]]);
         let (win, closed, actions, length) = (word(0) as i64 | (word(4) as i64) << 32, word(8) & 1 == 1, word(12), word(16) as usize);
         if win < 0 || win > self.max_win - place.won {
-            fail(format_args!("a step won {win} after the round had won {}, but the manifest's maximum win is {}", place.won, self.max_win));
+            fail(format_args!(
+                "a step won {win} after the round had won {}, but the manifest's maximum win is {}",
+                place.won, self.max_win
+            ));
         }
         if closed {
             return (win, None);

@@ -17,7 +17,7 @@ const BUY: u32 = 1;
 const MAX_STATE: usize = BONUS.max_state();
 
 impl Game for Slot {
-    // `edgereel studio par` tells you each mode's rtp and hit_frequency.
+    // `edgereel studio tune` gives each variant its own id, rtp and hit_frequency.
     const MANIFEST: &'static str = with_constants!(
         [MAX_STATE, MAX_WIN_X],
         r#"{"manifest":1,"id":"my-game","version":"0.1.0","name":"My Game","#,

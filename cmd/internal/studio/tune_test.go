@@ -1,0 +1,245 @@
+package studio
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"io"
+	"math"
+	"os"
+	"path/filepath"
+	"reflect"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/edgereel/edgereel/gamelogic/tune"
+	"github.com/edgereel/edgereel/testkit/tier"
+)
+
+// exactFigures calculates the game in testdata/tunable.rs from its weights.
+func exactFigures(weights map[string][]uint32, mode string) (rtp, hit, feature, maxWin float64) {
+	const most = 6000
+	share := func(table string, i int) float64 {
+		total := 0.0
+		for _, w := range weights[table] {
+			total += float64(w)
+		}
+		return float64(weights[table][i]) / total
+	}
+	type state struct{ left, awarded, multiplier, won int }
+	open, wins := map[state]float64{}, map[int]float64{}
+	cost := 1700.0
+	if mode == "buy" {
+		open[state{4, 4, 1, 0}] = 1
+	} else {
+		cost = 100
+		for i, set := range [][3]float64{{.1, 200, .01}, {.4, 100, .01}, {.2, 600, .01}, {.2, 200, .06}} {
+			for won, p := range map[int]float64{0: 1 - set[0], int(set[1]): set[0]} {
+				open[state{4, 4, 1, won}] += share("mix", i) * p * set[2]
+				wins[won] += share("mix", i) * p * (1 - set[2])
+				feature += share("mix", i) * p * set[2]
+			}
+		}
+	}
+	for len(open) > 0 {
+		next := map[state]float64{}
+		for s, p := range open {
+			more := min(2, 10-s.awarded)
+			for _, change := range []struct {
+				spins, multiplier int
+				p                 float64
+			}{{more, 0, .1}, {0, 1, .3}, {0, 0, .6}} {
+				for i, value := range []int{0, 300, 1000, 4000} {
+					after := state{s.left - 1 + change.spins, s.awarded + change.spins, s.multiplier + change.multiplier, min(most, s.won+value*s.multiplier)}
+					if after.left == 0 || after.won == most {
+						wins[after.won] += p * change.p * share("values", i)
+					} else {
+						next[after] += p * change.p * share("values", i)
+					}
+				}
+			}
+		}
+		open = next
+	}
+	for won, p := range wins {
+		rtp += p * float64(won) / cost
+	}
+	if mode == "buy" {
+		feature = 1
+	}
+	return rtp, 1 - wins[0], feature, wins[most]
+}
+
+const smallTargets = `variants:
+  96: {rtp: 96.5%}
+  88: {rtp: 0.88, modes: {buy: {rtp: 90}}}
+modes:
+  base: {hit_frequency: 25%, feature_one_in: 45}
+`
+
+func tunableProject(t *testing.T) string {
+	t.Helper()
+	dir := newProject(t, "rust")
+	source, err := os.ReadFile(filepath.Join("testdata", "tunable.rs"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	writeProjectFile(t, dir, "src/lib.rs", string(source))
+	writeProjectFile(t, dir, "targets.yaml", smallTargets)
+	buildOrSkip(t, &Build{Dir: dir})
+	return dir
+}
+
+func writeProjectFile(t *testing.T, dir, name, text string) {
+	t.Helper()
+	if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func weightsOf(t *testing.T, v TunedVariant) map[string][]uint32 {
+	t.Helper()
+	var file weightsFile
+	text, err := os.ReadFile(filepath.Join(v.Dir, "weights.json"))
+	if err := errors.Join(err, json.Unmarshal(text, &file)); err != nil {
+		t.Fatal(err)
+	}
+	return file.Weights
+}
+
+func runTune(t *testing.T, c Tune) (TuneReport, error) {
+	t.Helper()
+	var out bytes.Buffer
+	var r TuneReport
+	c.JSON = true
+	err := c.Do(t.Context(), &out, &Progress{Out: t.Output(), Now: time.Now})
+	if out.Len() > 0 {
+		if err := json.Unmarshal(out.Bytes(), &r); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return r, err
+}
+
+func TestTune(t *testing.T) {
+	tier.CI(t)
+	dir := tunableProject(t)
+	command := Tune{Dir: dir, Margin: 0.001, Seed: 1, Workers: 2}
+	r, err := runTune(t, command)
+	if err != nil || len(r.Variants) != 2 || r.Variants[0].ID != "small-96" || r.Variants[1].ID != "small-88" {
+		t.Fatalf("%+v, %v", r, err)
+	}
+
+	t.Run("meets its targets, with intervals around the exact figures", func(t *testing.T) {
+		for v, targets := range [][]float64{{0.965, 0.965}, {0.88, 0.9}} {
+			variant := r.Variants[v]
+			for i, m := range variant.Modes {
+				rtp, hit, feature, maxWin := exactFigures(weightsOf(t, variant), m.Mode)
+				if math.Abs(rtp-targets[i]) > command.Margin || m.RTP.Half > command.Margin || i == 0 && (math.Abs(hit-0.25) > command.Margin || math.Abs(feature*45-1) > 0.01) {
+					t.Errorf("%s %s returns %f ± %f, wins in %f and has its feature in %f", variant.ID, m.Mode, rtp, m.RTP.Half, hit, feature)
+				}
+				// Another compiler may round otherwise, and so give other samples.
+				for exact, x := range map[float64]tune.Interval{rtp: m.RTP, hit: m.HitFrequency, 1 / feature: *m.FeatureOneIn, 1 / maxWin: *m.MaxWinOneIn} {
+					if certain := exact == 1; !certain && math.Abs(x.Value-exact) > 2*x.Half {
+						t.Errorf("%s %s: %+v is far from the exact %f", variant.ID, m.Mode, x, exact)
+					}
+				}
+			}
+			if mix, values := weightsOf(t, variant)["mix"], weightsOf(t, variant)["values"]; mix[4] != 0 || values[2] != 9*values[3] || values[0]+values[1] != 90*values[3] {
+				t.Errorf("a weight that must not change has: %v", weightsOf(t, variant))
+			}
+		}
+	})
+
+	t.Run("writes modules that pass the check with their own sheet only", func(t *testing.T) {
+		check := func(module, sheet int) error {
+			c := Check{Module: filepath.Join(r.Variants[module].Dir, "game.wasm"), Par: filepath.Join(r.Variants[sheet].Dir, "par.json"), Margin: "0.03", Seed: 1, MaxLeaves: 1e5}
+			return c.Do(t.Context(), t.Output(), &Progress{Out: io.Discard, Now: time.Now})
+		}
+		if own, other := check(1, 1), check(1, 0); own != nil || !errors.Is(other, ErrNo) {
+			t.Errorf("with its own sheet: %v; with another: %v", own, other)
+		}
+	})
+
+	t.Run("repeats with any number of workers, and in build", func(t *testing.T) {
+		command := command
+		command.Workers = 1
+		if again, err := runTune(t, command); err != nil || !reflect.DeepEqual(again, r) {
+			t.Errorf("%+v, %v; first %+v", again, err, r)
+		}
+		if built := buildOrSkip(t, &Build{Dir: dir, Variant: "88"}); built.ModuleDigest != r.Variants[1].ModuleDigest {
+			t.Errorf("%+v, but tune built %s", built, r.Variants[1].ModuleDigest)
+		}
+		if built := buildOrSkip(t, &Build{Dir: dir}); built.ID != "small" {
+			t.Errorf("a plain build after a variant's: %+v", built)
+		}
+		if err := (&Build{Dir: dir, Variant: "90"}).Do(t.Context(), io.Discard, io.Discard); !errors.Is(err, ErrUsage) {
+			t.Errorf("an unknown variant: %v", err)
+		}
+	})
+
+	t.Run("gives the range of a target that cannot be met", func(t *testing.T) {
+		writeProjectFile(t, dir, "far.yaml", "variants:\n  low: {rtp: 95%, modes: {buy: {rtp: 30%}, base: {rtp: any}}}\n")
+		command := command
+		command.Targets = filepath.Join(dir, "far.yaml")
+		far, err := runTune(t, command)
+		if !errors.Is(err, ErrNo) || len(far.Variants) != 0 || len(far.Missed) != 1 {
+			t.Fatalf("%+v, %v", far, err)
+		}
+		low, _, _, _ := exactFigures(map[string][]uint32{"values": {90, 0, 9, 1}}, "buy")
+		high, _, _, _ := exactFigures(map[string][]uint32{"values": {0, 90, 9, 1}}, "buy")
+		if m := far.Missed[0]; m.Mode != "buy" || m.Figure != tune.RTP || math.Abs(m.Low.Value-low) > 0.02 || math.Abs(m.High.Value-high) > 0.02 {
+			t.Errorf("%+v, want a range from %f to %f", m, low, high)
+		}
+		if _, err := os.Stat(variantDir(dir, "low")); err == nil {
+			t.Error("the variant was written")
+		}
+	})
+
+	t.Run("reports a game's panic", func(t *testing.T) {
+		source, err := os.ReadFile(filepath.Join(dir, "src", "lib.rs"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		writeProjectFile(t, dir, "src/lib.rs", strings.Replace(string(source), "let mut spin", `assert!(multiplier < 5, "too high"); let mut spin`, 1))
+		if _, err := runTune(t, command); err == nil || !strings.Contains(err.Error(), "too high") || !strings.Contains(err.Error(), "lib.rs") {
+			t.Error(err)
+		}
+	})
+}
+
+func TestLong_TuneIntervalsCoverTheExactRTP(t *testing.T) {
+	tier.Long(t)
+	dir := tunableProject(t)
+	outside, intervals, errorSum := 0, 0, 0.0
+	for seed := range uint64(60) {
+		r, err := runTune(t, Tune{Dir: dir, Margin: 0.003, Seed: seed})
+		if err != nil {
+			t.Fatalf("seed %d: %v", seed, err)
+		}
+		for _, v := range r.Variants {
+			for _, m := range v.Modes {
+				rtp, _, _, _ := exactFigures(weightsOf(t, v), m.Mode)
+				intervals, errorSum = intervals+1, errorSum+(m.RTP.Value-rtp)/m.RTP.Half
+				if math.Abs(m.RTP.Value-rtp) > m.RTP.Half {
+					outside++
+				}
+			}
+		}
+	}
+	t.Logf("%d of %d intervals miss the exact RTP, and the mean error is %.3f half-widths", outside, intervals, errorSum/float64(intervals))
+	if outside > 9 || math.Abs(errorSum)/float64(intervals) > 0.15 {
+		t.Error("the intervals are too narrow or off centre")
+	}
+}
+
+func TestTune_RefusesBeforeItBuilds(t *testing.T) {
+	rust, c := newProject(t, "rust"), newProject(t, "c")
+	writeProjectFile(t, c, "targets.yaml", smallTargets)
+	for want, command := range map[string]Tune{"--margin": {Dir: rust, Margin: 0.1}, "variants:": {Dir: rust, Margin: 0.001}, "only Rust": {Dir: c, Margin: 0.001}} {
+		if _, err := runTune(t, command); !errors.Is(err, ErrUsage) || !strings.Contains(err.Error(), want) {
+			t.Errorf("%v, want a usage error with %q", err, want)
+		}
+	}
+}
