@@ -19,8 +19,8 @@ impl Game for Slot {
         [MAX_WIN_X],
         r#"{"manifest":1,"id":"my-game","version":"0.1.0","name":"My Game","#,
         r#""max_draws":1024,"max_state":16,"unit_stake":100,"modes":["#,
-        r#"{"id":0,"name":"base","cost_x100":100,"rtp":"0.957993","hit_frequency":"0.295837","max_win_x":MAX_WIN_X},"#,
-        r#"{"id":1,"name":"buy","cost_x100":4000,"rtp":"0.961486","hit_frequency":"0.992402","max_win_x":MAX_WIN_X}],"#,
+        r#"{"id":0,"name":"base","cost_x100":100,"rtp":"0.958169","hit_frequency":"0.295744","max_win_x":MAX_WIN_X},"#,
+        r#"{"id":1,"name":"buy","cost_x100":4000,"rtp":"0.960402","hit_frequency":"0.992367","max_win_x":MAX_WIN_X}],"#,
         r#""actions":[{"id":1,"name":"spin"}]}"#,
     );
 

@@ -22,8 +22,8 @@ impl Game for Slot {
         [MAX_STATE, MAX_WIN_X],
         r#"{"manifest":1,"id":"my-game","version":"0.1.0","name":"My Game","#,
         r#""max_draws":64,"max_state":MAX_STATE,"unit_stake":100,"modes":["#,
-        r#"{"id":0,"name":"base","cost_x100":100,"rtp":"0.960000","hit_frequency":"0.280000","max_win_x":MAX_WIN_X},"#,
-        r#"{"id":1,"name":"buy","cost_x100":4000,"rtp":"0.960000","hit_frequency":"1.000000","max_win_x":MAX_WIN_X}],"#,
+        r#"{"id":0,"name":"base","cost_x100":100,"rtp":"0.961218","hit_frequency":"0.280212","max_win_x":MAX_WIN_X},"#,
+        r#"{"id":1,"name":"buy","cost_x100":4000,"rtp":"0.960679","hit_frequency":"1.000000","max_win_x":MAX_WIN_X}],"#,
         r#""actions":[{"id":1,"name":"spin"}]}"#,
     );
 

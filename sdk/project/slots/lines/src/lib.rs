@@ -19,8 +19,8 @@ impl Game for Slot {
         [MAX_WIN_X],
         r#"{"manifest":1,"id":"my-game","version":"0.1.0","name":"My Game","#,
         r#""max_draws":256,"max_state":16,"unit_stake":100,"modes":["#,
-        r#"{"id":0,"name":"base","cost_x100":100,"rtp":"0.961633","hit_frequency":"0.304540","max_win_x":MAX_WIN_X},"#,
-        r#"{"id":1,"name":"buy","cost_x100":5300,"rtp":"0.964310","hit_frequency":"0.993595","max_win_x":MAX_WIN_X}],"#,
+        r#"{"id":0,"name":"base","cost_x100":100,"rtp":"0.961247","hit_frequency":"0.304508","max_win_x":MAX_WIN_X},"#,
+        r#"{"id":1,"name":"buy","cost_x100":5300,"rtp":"0.963258","hit_frequency":"0.993649","max_win_x":MAX_WIN_X}],"#,
         r#""actions":[{"id":1,"name":"spin"}]}"#,
     );
 

@@ -19,8 +19,8 @@ impl Game for Slot {
         [MAX_WIN_X],
         r#"{"manifest":1,"id":"my-game","version":"0.1.0","name":"My Game","#,
         r#""max_draws":256,"max_state":16,"unit_stake":100,"modes":["#,
-        r#"{"id":0,"name":"base","cost_x100":100,"rtp":"0.961050","hit_frequency":"0.434791","max_win_x":MAX_WIN_X},"#,
-        r#"{"id":1,"name":"buy","cost_x100":4000,"rtp":"0.959613","hit_frequency":"0.998158","max_win_x":MAX_WIN_X}],"#,
+        r#"{"id":0,"name":"base","cost_x100":100,"rtp":"0.959236","hit_frequency":"0.434797","max_win_x":MAX_WIN_X},"#,
+        r#"{"id":1,"name":"buy","cost_x100":4000,"rtp":"0.959373","hit_frequency":"0.998160","max_win_x":MAX_WIN_X}],"#,
         r#""actions":[{"id":1,"name":"spin"}]}"#,
     );
 

@@ -23,7 +23,7 @@ paytable! {
 pub const TRIGGER: &[(u32, u32)] = &[(3, 10), (4, 15), (5, 20)];
 pub const RETRIGGER: &[(u32, u32)] = &[(3, 5)];
 /// A round ends when it has won this many bets. The manifest states the same number.
-pub const MAX_WIN_X: i64 = 1000;
+pub const MAX_WIN_X: i64 = 500;
 pub const LIMITS: Limits = Limits { bought_spins: &[0, 10], max_spins: 50, max_win_x: MAX_WIN_X };
 
 /// The multiplier of the first free spin. It grows by 1 after each free spin that wins.
