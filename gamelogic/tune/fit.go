@@ -33,6 +33,7 @@ type fit struct {
 	shares   [][]float64 // for each variant, as they were measured
 	changes  [][]float64 // for each variant, the step that follows the latest stage
 	stage    int
+	ranging  bool // the two variants are the ends of a range
 }
 
 // run returns once the goals are met within the margin, or one cannot be.

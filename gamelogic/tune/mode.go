@@ -43,3 +43,14 @@ func (m *mode) unmeasured() *mode {
 
 // cost returns the cost of a round, in the units of wins.
 func (m *mode) cost() float64 { return float64(m.stake) * float64(m.CostX100) / 100 }
+
+// after returns a figure after a change of the shares. The RTP's interval also allows for maximum
+// wins that have occurred too seldom, or not at all, which the replicates cannot show.
+func (m *mode) after(e estimate, figure Figure, change []float64) Interval {
+	x := e.after(change)
+	if figure == RTP {
+		unseen := math.Log(200) * m.edges[len(m.edges)-1] / m.cost() / (m.size * float64(len(m.replicates)))
+		x.Half = math.Hypot(x.Half, unseen)
+	}
+	return x
+}

@@ -32,7 +32,7 @@ func (f *fit) tuned(v int, cfg *Config) Tuned {
 	}
 	m, name := cfg.Manifest, cfg.Variants[v].Name
 	t := Tuned{Weights: weights, Sheet: &gate.PAR{
-		Version: gate.PARVersion, ID: familyOf(m) + "-" + name, Release: m.Release, Name: m.Name, Family: familyOf(m), Variant: name,
+		Version: gate.PARVersion, ID: cfg.Variants[v].ID, Release: m.Release, Name: m.Name, Family: familyOf(m), Variant: name,
 		StakeMultipleMinor: m.StakeMultipleMinor,
 	}}
 	var intervals []string
@@ -52,7 +52,7 @@ func (f *fit) tuned(v int, cfg *Config) Tuned {
 // describe returns a mode's figures after a change of the shares, and its entry of the PAR sheet.
 func (f *fit) describe(m *mode, v int, change []float64) (Figures, gate.PARMode) {
 	top := len(m.edges) - 1
-	x := Figures{Mode: m.Name, RTP: f.estimate(m, v, RTP).after(change), HitFrequency: f.estimate(m, v, HitFrequency).after(change)}
+	x := Figures{Mode: m.Name, RTP: m.after(f.estimate(m, v, RTP), RTP, change), HitFrequency: f.estimate(m, v, HitFrequency).after(change)}
 	x.SD = math.Sqrt(max(0, f.moment(m, v, 2, 1, top).after(change).Value-x.RTP.Value*x.RTP.Value))
 	sheet := gate.PARMode{
 		ID: m.ID, Name: m.Name, CostX100: m.CostX100, MaxWinX: m.MaxWinX,
@@ -70,7 +70,7 @@ func (f *fit) describe(m *mode, v int, change []float64) (Figures, gate.PARMode)
 			sampled = min(sampled, variance*math.Pow(z99/mean.Half, 2))
 		}
 	}
-	asPrecise(x.SD*x.SD, x.RTP)
+	asPrecise(x.SD*x.SD, f.estimate(m, v, RTP).after(change))
 	if p := f.estimate(m, v, Feature).after(change); p.Value > 0 {
 		asPrecise(p.Value*(1-p.Value), p)
 		x.FeatureOneIn, sheet.FeatureOneIn = new(p.inverse()), fmt.Sprintf("%.3f", max(1, 1/p.Value))

@@ -17,6 +17,14 @@ func twoTables(t *testing.T) (tables, []float64) {
 	return ts, shares
 }
 
+func TestLearn_RefusesTwoTablesOfOneName(t *testing.T) {
+	for _, other := range []string{"values 3 50 30 15 6;", "values 2 50 30 15 5;"} {
+		if ts, _ := twoTables(t); ts.learn(other) == nil {
+			t.Errorf("%s was accepted", other)
+		}
+	}
+}
+
 func randomSlopes(r *rand.Rand) []float64 {
 	slopes := make([]float64, 8)
 	for k := range slopes {

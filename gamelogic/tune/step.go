@@ -28,6 +28,8 @@ const (
 	rtpSlack     = 1e-10
 	otherSlack   = 1e-8
 	extremeSlack = 1e-3
+	// extremeDistance is how far beyond the target an extreme lies, in the units of the RTP.
+	extremeDistance = 20
 )
 
 // outlook says what a stage has shown. Its distances are in the units of the RTP.
@@ -49,7 +51,7 @@ func (o *outlook) widest() (half float64) {
 
 // step solves for each variant's change, and says what it would achieve.
 func (f *fit) step() outlook {
-	o := outlook{half: map[*mode]float64{}, settled: true, linear: true}
+	o := outlook{half: map[*mode]float64{}, settled: true, linear: true, certain: coarse}
 	f.changes = nil
 	for v, goals := range f.goals {
 		var estimates []estimate
@@ -63,19 +65,23 @@ func (f *fit) step() outlook {
 		}
 		change := f.tables.solve(f.shares[v], equations)
 		f.changes = append(f.changes, change)
-		for k, x := range change {
-			o.settled = o.settled && x <= mostFactor/2*f.shares[v][k] // a small share may need several steps to have an effect
+		for k, share := range f.shares[v] {
+			// A step that changes a share manyfold was probably cut short, and more will follow.
+			next := share + change[k]
+			o.settled = o.settled && next <= share*mostFactor/2 && share <= next*mostFactor/2
 		}
 		for i, g := range goals {
-			miss, half := g.miss(estimates[i].after(change))
-			_, measured := g.miss(estimates[i].after(nil))
+			miss, half := g.miss(g.mode.after(estimates[i], g.figure, change))
+			_, measured := g.miss(g.mode.after(estimates[i], g.figure, nil))
 			linear := f.curvature(v, g, change, equations[i].slopes) <= f.margin/10
 			o.linear = o.linear && linear
 			o.settled = o.settled && math.Abs(dot(change, equations[i].slopes))/g.unit <= max(2*measured, coarse/2)
 			switch {
-			case g.slack == extremeSlack:
+			case g.slack == extremeSlack: // the further an end is from the target, the less precise it may be
+				distance := max(1, 10*math.Abs(miss-extremeDistance))
+				half, measured = half/distance, measured/distance
 			case f.isMissed(miss, half):
-				o.missed, o.certain = true, max(o.certain, coarse/5, min(coarse, miss/40))
+				o.missed, o.certain = true, min(o.certain, max(coarse/5, miss/40))
 			case half <= f.margin:
 				half *= f.margin / max(f.margin-miss, f.margin/4)
 			}
@@ -85,11 +91,9 @@ func (f *fit) step() outlook {
 			}
 			o.half[g.mode] = max(o.half[g.mode], half)
 		}
-		for _, m := range f.modes {
-			// A maximum win that has not occurred in these rounds adds at most this much, at 99% confidence.
-			// Its root shrinks with the rounds as an interval does, and reaches the margin together with it.
-			unseen := math.Log(100) * m.edges[len(m.edges)-1] / m.cost() / (m.size * float64(len(m.replicates)))
-			o.half[m] = max(o.half[m], f.estimate(m, v, RTP).after(nil).Half, math.Sqrt(unseen*f.margin))
+		for i := 0; i < len(f.modes) && !f.ranging; i++ { // a sheet has the RTP even if it has no target
+			m := f.modes[i]
+			o.half[m] = max(o.half[m], m.after(f.estimate(m, v, RTP), RTP, nil).Half)
 		}
 	}
 	return o
@@ -117,7 +121,8 @@ func (f *fit) curvature(v int, g goal, change, slopes []float64) float64 {
 	return total*total + own
 }
 
-// isRepeated reports whether the rounds of a mode, weighted by their wins, draw from a table more than once.
+// isRepeated reports whether a round of a mode may draw from a table more than once. It does not if
+// the winning rounds have one draw each, or none.
 func (f *fit) isRepeated(m *mode, v int, t table) bool {
 	rows, width := 3*len(m.edges)+1, 1+len(f.shares[v])
 	var won, draws float64
@@ -126,5 +131,5 @@ func (f *fit) isRepeated(m *mode, v int, t table) bool {
 			won, draws = won+moments[width], draws+sum(moments[width+1:][t.from:t.to])
 		}
 	}
-	return draws > 1.001*won
+	return draws > 0 && math.Abs(draws-won) > 1e-6*won
 }

@@ -25,7 +25,7 @@ type tables []table
 func (ts *tables) learn(unknown string) (err error) {
 	for text := range strings.SplitSeq(unknown, ";") {
 		fields := strings.Fields(text)
-		if len(fields) < 3 || slices.ContainsFunc(*ts, func(t table) bool { return t.name == fields[0] }) {
+		if len(fields) < 3 {
 			continue
 		}
 		numbers := make([]float64, len(fields)-1)
@@ -35,6 +35,12 @@ func (ts *tables) learn(unknown string) (err error) {
 			}
 		}
 		t := table{name: fields[0], source: numbers[1:], from: ts.size(), to: ts.size() + int(numbers[0])}
+		if at := slices.IndexFunc(*ts, func(x table) bool { return x.name == t.name }); at >= 0 {
+			if known := (*ts)[at]; known.to-known.from != t.to-t.from || !slices.Equal(known.source, t.source) {
+				return fmt.Errorf("two tables have the name %s: give each Tunable its own", t.name)
+			}
+			continue
+		}
 		if t.to > MaxWeights {
 			return fmt.Errorf("more than %d weights may change: fix some with only_first, or use fewer tunable tables", MaxWeights)
 		}
@@ -48,6 +54,21 @@ func (ts tables) source() (shares []float64) {
 	for _, t := range ts {
 		for _, weight := range t.source[:t.to-t.from] {
 			shares = append(shares, weight/sum(t.source))
+		}
+	}
+	return shares
+}
+
+// even returns shares halfway between the source's and equal ones. Each is large enough to show its slope.
+func (ts tables) even() []float64 {
+	shares := ts.source()
+	for _, t := range ts {
+		own := shares[t.from:t.to]
+		equal := sum(own) / float64(len(slices.DeleteFunc(slices.Clone(own), func(x float64) bool { return x == 0 })))
+		for k, share := range own {
+			if share > 0 {
+				own[k] = (share + equal) / 2
+			}
 		}
 	}
 	return shares

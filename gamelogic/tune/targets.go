@@ -42,6 +42,7 @@ type Target struct {
 // Variant is one member of a family of games.
 type Variant struct {
 	Name    string
+	ID      string // of its game
 	Targets []Target
 }
 
@@ -119,7 +120,7 @@ func ParseTargets(text []byte, m *gamelogic.Manifest) ([]Variant, error) {
 	}
 	var variants []Variant
 	for _, name := range slices.Sorted(maps.Keys(file.Variants)) {
-		own, v := file.Variants[name], Variant{Name: name}
+		own, v := file.Variants[name], Variant{Name: name, ID: familyOf(m) + "-" + name}
 		if err := cmp.Or(knownModes(own.Modes, m), checkName(m, name)); err != nil {
 			return nil, fmt.Errorf("variant %q: %w", name, err)
 		}

@@ -24,8 +24,8 @@ variants:
     rtp: 96,5 %
 `), twoModes)
 	want := []Variant{
-		{"96-5", []Target{{"base", RTP, 0.965}, {"base", HitFrequency, 0.25}, {"base", Feature, 200}, {"buy", RTP, 0.965}}},
-		{"88", []Target{{"base", RTP, 0.88}, {"base", Feature, 200}, {"buy", RTP, 0.9}}},
+		{"96-5", "owl-96-5", []Target{{"base", RTP, 0.965}, {"base", HitFrequency, 0.25}, {"base", Feature, 200}, {"buy", RTP, 0.965}}},
+		{"88", "owl-88", []Target{{"base", RTP, 0.88}, {"base", Feature, 200}, {"buy", RTP, 0.9}}},
 	}
 	if err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("%+v, %v", got, err)

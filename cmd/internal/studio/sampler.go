@@ -2,6 +2,7 @@ package studio
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -106,40 +107,51 @@ func writeChanged(dir string, files map[string][]byte) error {
 
 // samplers are running copies of the sampler.
 type samplers struct {
-	pipes  []io.ReadWriter
-	kill   context.CancelFunc
-	waits  []func() error
-	errors []*lastBytes
+	list []*sampler
+	kill context.CancelFunc
+}
+
+// sampler is the input and output of one process.
+type sampler struct {
+	io.Writer
+	out    io.Reader
+	ended  bool // by itself
+	stderr lastBytes
+	wait   func() error
+}
+
+func (s *sampler) Read(p []byte) (int, error) {
+	n, err := s.out.Read(p)
+	s.ended = err != nil
+	return n, err
 }
 
 func startSamplers(ctx context.Context, program string, n int) (*samplers, error) {
 	ctx, kill := context.WithCancel(ctx)
-	s := &samplers{kill: kill}
+	all := &samplers{kill: kill}
 	for range n {
-		cmd, complaint := exec.CommandContext(ctx, program), &lastBytes{}
-		cmd.Stderr = complaint
-		in, errIn := cmd.StdinPipe()
-		out, errOut := cmd.StdoutPipe()
-		wait, err := child.Start(cmd, syscall.SIGKILL)
-		if err := errors.Join(errIn, errOut, err); err != nil {
-			s.stop()
+		cmd, s := exec.CommandContext(ctx, program), &sampler{}
+		cmd.Stderr = &s.stderr
+		var errs [3]error
+		s.Writer, errs[0] = cmd.StdinPipe()
+		s.out, errs[1] = cmd.StdoutPipe()
+		s.wait, errs[2] = child.Start(cmd, syscall.SIGKILL)
+		if err := errors.Join(errs[:]...); err != nil {
+			all.stop()
 			return nil, fmt.Errorf("start the sampler: %w", err)
 		}
-		s.waits, s.errors = append(s.waits, wait), append(s.errors, complaint)
-		s.pipes = append(s.pipes, struct {
-			io.Reader
-			io.Writer
-		}{out, in})
+		all.list = append(all.list, s)
 	}
-	return s, nil
+	return all, nil
 }
 
-// stop ends the samplers, and returns what the first of them has printed as an error.
-func (s *samplers) stop() (complaint string) {
-	s.kill()
-	for i, wait := range s.waits {
-		if wait() != nil && complaint == "" {
-			complaint, _, _ = strings.Cut(strings.TrimSpace(string(*s.errors[i])), "\nnote: run with `RUST_BACKTRACE")
+// stop ends the samplers. If one had ended by itself, it returns why.
+func (all *samplers) stop() (complaint string) {
+	all.kill()
+	for _, s := range all.list {
+		if err := s.wait(); s.ended && complaint == "" {
+			complaint, _, _ = strings.Cut(strings.TrimSpace(string(s.stderr)), "\nnote: run with `RUST_BACKTRACE")
+			complaint = cmp.Or(complaint, fmt.Sprint(err))
 		}
 	}
 	return complaint

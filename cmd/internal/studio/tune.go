@@ -70,6 +70,11 @@ func (t *Tune) Do(ctx context.Context, out io.Writer, p *Progress) error {
 	if err != nil {
 		return fmt.Errorf("%w: %s: %w; `edgereel studio tune --help` has an example", ErrUsage, path, err)
 	}
+	for _, v := range variants { // before the long search
+		if _, err := sheetToUpdate(filepath.Join(variantDir(t.Dir, v.Name), "par.json"), v.ID); err != nil {
+			return err
+		}
+	}
 	result, err := t.solve(ctx, tune.Config{Manifest: source.Manifest, Variants: variants, Margin: t.Margin, Seed: t.Seed, Progress: p.followTuning()}, p)
 	if err != nil {
 		return err
@@ -78,13 +83,10 @@ func (t *Tune) Do(ctx context.Context, out io.Writer, p *Progress) error {
 		Schema: 1, Seed: t.Seed, Margin: t.Margin, Tables: append([]string{}, result.Tables...),
 		Variants: []TunedVariant{}, Missed: append([]tune.Missed{}, result.Missed...),
 	}
-	for _, v := range result.Variants {
-		p.say("building variant %s", v.Sheet.Variant)
-		written, err := writeVariant(ctx, t.Dir, source, v, p)
-		if err != nil {
-			return fmt.Errorf("variant %s: %w", v.Sheet.Variant, err)
+	if len(r.Missed) == 0 {
+		if r.Variants, err = writeVariants(ctx, t.Dir, source, result.Variants, p); err != nil {
+			return err
 		}
-		r.Variants = append(r.Variants, written)
 	}
 	if t.JSON {
 		err = printJSON(out, r)
@@ -106,7 +108,9 @@ func (t *Tune) solve(ctx context.Context, cfg tune.Config, p *Progress) (*tune.R
 	if err != nil {
 		return nil, err
 	}
-	cfg.Samplers = running.pipes
+	for _, s := range running.list {
+		cfg.Samplers = append(cfg.Samplers, s)
+	}
 	result, err := tune.Run(ctx, cfg)
 	p.end()
 	if complaint := running.stop(); err != nil && ctx.Err() == nil && complaint != "" {
@@ -123,7 +127,7 @@ func (p *Progress) followTuning() func(tune.Progress) {
 	var begun time.Time
 	best := 0.05
 	return func(x tune.Progress) {
-		if x.Range != ranged {
+		if x.Range != ranged && x.Range != nil {
 			ranged = x.Range
 			p.say("the %s of mode %s is out of reach, so its range is measured", ranged.Figure, ranged.Mode)
 		}

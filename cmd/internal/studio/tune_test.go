@@ -155,7 +155,7 @@ func TestTune(t *testing.T) {
 	t.Run("writes modules that pass the check with their own sheet only", func(t *testing.T) {
 		check := func(module, sheet int) error {
 			c := Check{Module: filepath.Join(r.Variants[module].Dir, "game.wasm"), Par: filepath.Join(r.Variants[sheet].Dir, "par.json"), Margin: "0.03", Seed: 1, MaxLeaves: 1e5}
-			return c.Do(t.Context(), t.Output(), &Progress{Out: io.Discard, Now: time.Now})
+			return c.Do(t.Context(), io.Discard, &Progress{Out: io.Discard, Now: time.Now})
 		}
 		if own, other := check(1, 1), check(1, 0); own != nil || !errors.Is(other, ErrNo) {
 			t.Errorf("with its own sheet: %v; with another: %v", own, other)
@@ -207,6 +207,55 @@ func TestTune(t *testing.T) {
 			t.Error(err)
 		}
 	})
+}
+
+// editAtFirstStage changes a file once tune reports a stage.
+type editAtFirstStage func()
+
+func (edit editAtFirstStage) Write(p []byte) (int, error) {
+	if bytes.HasPrefix(p, []byte("stage")) {
+		edit()
+	}
+	return len(p), nil
+}
+
+func TestTune_GameOfOneDraw(t *testing.T) {
+	tier.CI(t)
+	const source = `#![cfg_attr(target_arch = "wasm32", no_std)]
+use edgereel::{slot::{weighted, Tunable}, Answer, Draws, Game, Input, Output, Refusal};
+static PRIZES: Tunable<i64, 3> = Tunable::new("prizes", [(180, 49990), (198, 10), (0, 50000)]).only_first(2);
+pub struct Prize;
+edgereel::export_game!(Prize);
+impl Game for Prize {
+    const MANIFEST: &'static str = r#"{"manifest":1,"id":"prize","version":"1.0.0","name":"Prize","max_draws":1,"max_state":0,"unit_stake":100,
+"modes":[{"id":0,"name":"base","cost_x100":100,"rtp":"0.9","hit_frequency":"0.5","max_win_x":2}],"actions":[{"id":1,"name":"spin"}]}"#;
+    fn play<D: Draws>(_: &Input, draws: &mut D, out: Output) -> Result<Answer, Refusal> { Ok(out.close(weighted(&PRIZES, draws))) }
+}`
+	dir := newProject(t, "rust")
+	writeProjectFile(t, dir, "src/lib.rs", source)
+	writeProjectFile(t, dir, "targets.yaml", "variants: {95: {rtp: 95%}}")
+	buildOrSkip(t, &Build{Dir: dir})
+	command := Tune{Dir: dir, Margin: 0.001, Seed: 1}
+
+	edit := editAtFirstStage(func() { writeProjectFile(t, dir, "src/lib.rs", strings.Replace(source, "(198,", "(199,", 1)) })
+	err := command.Do(t.Context(), io.Discard, &Progress{Out: edit, Now: time.Now})
+	if _, missing := os.Stat(variantDir(dir, "95")); err == nil || !strings.Contains(err.Error(), "has changed") || missing == nil {
+		t.Errorf("a game that was edited meanwhile: %v", err)
+	}
+
+	// The only useful weight starts at one in 10,000, and a check enumerates the game.
+	r, err := runTune(t, command)
+	if err != nil {
+		t.Fatalf("%+v, %v", r, err)
+	}
+	check := Check{Module: filepath.Join(r.Variants[0].Dir, "game.wasm"), Par: filepath.Join(r.Variants[0].Dir, "par.json"), Margin: "0.01", Seed: 1, Rounds: 1e5, MaxLeaves: 1e8}
+	var report bytes.Buffer
+	if err := check.Do(t.Context(), &report, &Progress{Out: io.Discard, Now: time.Now}); err != nil || !strings.Contains(report.String(), "is the exact one") {
+		t.Errorf("%v\n%s", err, &report)
+	}
+	if w := weightsOf(t, r.Variants[0])["prizes"]; math.Abs((1.8*float64(w[0])+1.99*float64(w[1]))/float64(w[0]+w[1]+w[2])-0.95) > command.Margin {
+		t.Errorf("the weights %v miss the target", w)
+	}
 }
 
 func TestLong_TuneIntervalsCoverTheExactRTP(t *testing.T) {

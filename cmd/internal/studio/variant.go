@@ -8,7 +8,6 @@ import (
 	"io"
 	"io/fs"
 	"maps"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -85,41 +84,17 @@ func readVariant(project, name string, source *InspectReport, log io.Writer) (va
 	if err != nil {
 		return variant{}, fmt.Errorf("read par.json in %s: %w", dir, err)
 	}
+	if file.SourceDigest != source.ModuleDigest {
+		fmt.Fprintf(log, "The source or the compiler has changed since variant %s was tuned. If the maths or the version has, run `edgereel studio tune` again.\n", name)
+	}
+	return newVariant(source, sheet, file.Weights)
+}
+
+func newVariant(source *InspectReport, sheet *gate.PAR, weights map[string][]uint32) (variant, error) {
 	manifest, err := tune.Manifest(source.Manifest, sheet)
 	if err != nil {
 		return variant{}, fmt.Errorf("%w: run `edgereel studio tune` again", err)
 	}
-	if file.SourceDigest != source.ModuleDigest {
-		fmt.Fprintf(log, "The source or the compiler has changed since variant %s was tuned. If the maths or the version has, run `edgereel studio tune` again.\n", name)
-	}
-	v := variant{weights: file.Weights}
-	v.manifest, err = json.Marshal(manifest)
-	return v, err
-}
-
-// writeVariant writes a variant's weights and sheet, and builds its module from them.
-func writeVariant(ctx context.Context, project string, source *InspectReport, v tune.Tuned, p *Progress) (TunedVariant, error) {
-	dir := variantDir(project, v.Sheet.Variant)
-	c := compilation{dir: project, out: filepath.Join(dir, "game.wasm"), log: p.Out}
-	weights, err := json.MarshalIndent(weightsFile{source.ModuleDigest, v.Weights}, "", " ")
-	if err == nil {
-		err = os.RemoveAll(c.out) // an old module must not lie beside the new sheet
-	}
-	if err == nil {
-		err = writeChanged(dir, map[string][]byte{"weights.json": append(weights, '\n')})
-	}
-	if err == nil {
-		err = writeSheet(filepath.Join(dir, "par.json"), v.Sheet, nil, p)
-	}
-	if err == nil {
-		c.variant, err = readVariant(project, v.Sheet.Variant, source, p.Out)
-	}
-	if err != nil {
-		return TunedVariant{}, err
-	}
-	built, err := buildAdmitted(ctx, c)
-	if err != nil {
-		return TunedVariant{}, err
-	}
-	return TunedVariant{Variant: v.Sheet.Variant, ID: built.Manifest.ID, Dir: dir, ModuleDigest: built.ModuleDigest, Modes: v.Modes}, nil
+	text, err := json.Marshal(manifest)
+	return variant{weights, text}, err
 }

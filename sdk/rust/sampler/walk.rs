@@ -100,9 +100,8 @@ impl Walk<'_> {
             }
             if let Some(draws) = draws.filter(|_| won == self.max_win && action.is_none()) {
                 // The state's mean must not depend on what a round had won, so the cut counts apart.
-                let played = std::mem::replace(&mut self.dealer.points.step, draws);
+                self.dealer.points.step = draws;
                 let cut = self.cut_by_maximum(place, win);
-                self.dealer.points.step = played;
                 spin.gain += cut;
                 self.states.other_gains += parts * (-place.weight * cut);
             }

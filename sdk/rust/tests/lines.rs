@@ -54,3 +54,10 @@ fn any_number_of_lines_pays_in_order() {
 fn a_line_below_a_short_reel_panics() {
     Screen::<3, 2>::fill([2, 1, 2], |_| A).lines(&PAYTABLE, &[[1; 3]]).count();
 }
+
+#[test]
+fn a_wild_does_not_pay_as_another_wild() {
+    paytable! { W "wild" Wild { 5: 500 } X "joker" Wild { 5: 5000 } }
+    assert_eq!(summary(row([W; 5]).lines(&PAYTABLE, &[[0; 5]])), [(W, 5, 500)]);
+    assert_eq!(summary(row([W, W, X, W, W]).lines(&PAYTABLE, &[[0; 5]])), [(X, 5, 5000)]);
+}

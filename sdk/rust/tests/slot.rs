@@ -56,7 +56,8 @@ impl Naive {
         for symbol in [W, X, A, B, C, D] {
             let cells = line.iter().enumerate().map(|(reel, &row)| (reel, row as usize)).take_while(|&at| self.matches(at, symbol));
             let win = self.added(symbol, cells.collect());
-            best = if win.3 > best.3 { win } else { best };
+            let absent_wild = symbol <= X && !win.2.iter().any(|&at| self.is(at, symbol));
+            best = if win.3 > best.3 && !absent_wild { win } else { best };
         }
         best
     }

@@ -148,7 +148,9 @@ impl<F: Fn(&Win) -> u32, const REELS: usize, const ROWS: usize, const N: usize> 
             let (cells, pay) = (places & Cells(reached), self.table.pay(symbol, count));
             let mut win =
                 Win { kind: Kind::Line(index as u32 + 1), symbol, count, cells, pay, multiplier: self.screen.multiplier_of(cells) };
-            if pay > 0 {
+            // A wild does not stand for another wild, so that one must be in the run itself.
+            let one_of_several_wilds = self.symbols.wilds.count_ones() > 1 && self.symbols.wilds >> symbol & 1 == 1;
+            if pay > 0 && !(one_of_several_wilds && (cells & self.screen.find(symbol)).is_empty()) {
                 win.multiplier = (self.multiplier)(&win);
                 if best.map_or(true, |best| win.amount() > best.amount()) {
                     best = Some(win);

@@ -105,6 +105,7 @@ const VARIANT: &[u8] = match option_env!("EDGEREEL_WEIGHTS") {
 
 /// Returns the variant's weights for a table, or those of the source if it has none.
 const fn of_variant<const N: usize>(name: &[u8], source: [u32; N]) -> [u32; N] {
+    assert!(!name.is_empty(), "a Tunable needs a name");
     let mut i = 0;
     while i < name.len() {
         assert!(matches!(name[i], b'a'..=b'z' | b'A'..=b'Z' | b'0'..=b'9' | b'-' | b'_'), "the name of a Tunable has an invalid character");

@@ -1,0 +1,98 @@
+package studio
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"github.com/edgereel/edgereel/gamelogic/gate"
+	"github.com/edgereel/edgereel/gamelogic/proof"
+	"github.com/edgereel/edgereel/gamelogic/tune"
+)
+
+// writeVariants builds all variants first, so that a failure leaves the project's earlier ones as they are.
+func writeVariants(ctx context.Context, project string, source *InspectReport, variants []tune.Tuned, p *Progress) ([]TunedVariant, error) {
+	list := []TunedVariant{}
+	staged := func(name string) string { return filepath.Join(project, "target", "variants", name+".wasm") }
+	for _, v := range variants {
+		name := v.Sheet.Variant
+		p.say("building variant %s", name)
+		built, err := buildTuned(ctx, compilation{dir: project, out: staged(name), log: p.Out}, source, v, p)
+		if err != nil {
+			return nil, fmt.Errorf("nothing was written: variant %s: %w", name, err)
+		}
+		list = append(list, TunedVariant{Variant: name, ID: built.Manifest.ID, Dir: variantDir(project, name), ModuleDigest: built.ModuleDigest, Modes: v.Modes})
+	}
+	if now, err := buildSource(ctx, project, p.Out); err != nil || now.ModuleDigest != source.ModuleDigest {
+		return nil, errors.Join(errors.New("nothing was written, because the game has changed while it was tuned: tune it again"), err)
+	}
+	for i, v := range variants {
+		dir := list[i].Dir
+		weights, err := json.MarshalIndent(weightsFile{source.ModuleDigest, v.Weights}, "", " ")
+		if err == nil {
+			err = writeChanged(dir, map[string][]byte{"weights.json": append(weights, '\n')})
+		}
+		if err == nil {
+			err = writeSheet(filepath.Join(dir, "par.json"), v.Sheet, nil, p)
+		}
+		if err == nil {
+			err = os.Rename(staged(v.Sheet.Variant), filepath.Join(dir, "game.wasm"))
+		}
+		if err != nil {
+			return nil, fmt.Errorf("write %s, which may now be incomplete: %w", dir, err)
+		}
+	}
+	return list, nil
+}
+
+// buildTuned builds a variant. If one of its modes can be enumerated, it corrects the sheet and builds again.
+func buildTuned(ctx context.Context, c compilation, source *InspectReport, v tune.Tuned, p *Progress) (*InspectReport, error) {
+	build := func() (_ *InspectReport, err error) {
+		if c.variant, err = newVariant(source, v.Sheet, v.Weights); err != nil {
+			return nil, err
+		}
+		return buildAdmitted(ctx, c)
+	}
+	built, err := build()
+	if err != nil {
+		return nil, err
+	}
+	if changed, err := useExactFigures(ctx, c.out, v.Sheet, p); err != nil || !changed {
+		return built, err
+	}
+	return build()
+}
+
+// useExactFigures replaces the measured figures of each mode that a check would enumerate, because it then accepts no others.
+func useExactFigures(ctx context.Context, module string, sheet *gate.PAR, p *Progress) (changed bool, err error) {
+	game, host, err := loadForDiagnosis(ctx, module)
+	if err != nil {
+		return false, err
+	}
+	defer func() { err = errors.Join(err, host.Close()) }()
+	for i, measured := range sheet.Modes {
+		stakeMinor, err := stake(game, measured.Name, 0)
+		if err != nil {
+			return false, err
+		}
+		p.begin("counting mode " + measured.Name)
+		res, err := proof.Exact(ctx, game, proof.ExactConfig{Mode: measured.Name, StakeMinor: stakeMinor, MaxLeaves: gate.DefaultMaxLeaves, Progress: p.tell})
+		p.end()
+		if errors.Is(err, proof.ErrTooLarge) {
+			continue
+		} else if err != nil {
+			return false, fmt.Errorf("count mode %s: %w", measured.Name, repeater{module: module}.explain(ctx, game, err))
+		}
+		exact := gate.PARMode{ID: measured.ID, Name: measured.Name, CostX100: measured.CostX100, MaxWinX: measured.MaxWinX}
+		fill(&exact, &res, stakeMinor)
+		if len(res.Wins) == 0 { // the distribution was too large to calculate
+			exact.TopWinX, exact.TopWinOneIn, exact.SampledRounds = measured.TopWinX, measured.TopWinOneIn, measured.SampledRounds
+		}
+		sheet.Modes[i], changed = exact, true
+		sheet.Method += fmt.Sprintf("; the figures of %s are then from all its sequences of draws", exact.Name)
+	}
+	return changed, nil
+}
