@@ -139,21 +139,12 @@ test("under Great Britain's rules, a stake that is lowered in the pause is taken
   assert.deepEqual(await costs(customer), [200, 10]);
 });
 
-test("an ante is confirmed once for each price, and a feature buy each time", async (t) => {
+test("an ante stays on with its cost shown, and a feature buy is confirmed each time", async (t) => {
   await offer(t);
   const customer = await newCustomer();
   const small = { viewport: { width: 320, height: 568 }, hasTouch: true };
   const page = await open(t, await customer.launch("lantern-ways"), undefined, small);
-  const switchOn = () => page.getByLabel("Mode").selectOption({ label: "Beacon spin" });
-  await switchOn();
-  await sees(page, "every round costs €1.60 instead of your stake of €1.00");
-  await inspect(page, "ante-consent");
-  await page.keyboard.press("Space");
-  await page.reload(); // it is no way around the question
-  await button(page, "Play without it").click();
-  await button(page, "Spin").waitFor();
-  await switchOn();
-  await button(page, "Play at €1.60 a round").click();
+  await page.getByLabel("Mode").selectOption({ label: "Beacon spin" });
   const ante = () => spin(page, () => button(page, "Spin €1.60").click());
   await ante();
   await reload(page);
@@ -163,11 +154,6 @@ test("an ante is confirmed once for each price, and a feature buy each time", as
   await button(page, "Autoplay").click();
   await sees(page, "Each round costs €1.60");
   await button(page, "Cancel").click();
-  await stake(page).selectOption("200");
-  await button(page, "Play at €3.20 a round").click();
-  await page.getByLabel("Mode").selectOption({ index: 0 });
-  await switchOn();
-  await button(page, "Play at €3.20 a round").waitFor();
 
   const elsewhere = await open(t, await customer.launch("lantern-ways"));
   await spin(elsewhere, () => button(elsewhere, "Spin").click());

@@ -136,7 +136,7 @@ func (p *Progress) followTuning() func(tune.Progress) {
 			begun = p.Now()
 			p.begin(fmt.Sprintf("stage %d", x.Stage))
 		case x.Total > 0 && (p.Live || p.Now().Sub(begun) > 5*time.Second):
-			p.tell(uint64(x.Done), uint64(x.Total)) //nolint:gosec // counts
+			p.tell(uint64(x.Done), uint64(x.Total))
 		case x.Total == 0 && x.Half < best && x.Range == nil:
 			best = x.Half
 			p.say("stage %d has reached a margin of %.3f points", x.Stage, 100*x.Half)

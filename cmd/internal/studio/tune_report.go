@@ -46,7 +46,7 @@ func (r *TuneReport) print(out io.Writer) {
 			rough = rough || m.MaxWinOneIn != nil && isRough(m.MaxWinOneIn)
 		}
 	}
-	table.Flush()
+	_ = table.Flush() // like the other lines of a report
 	fmt.Fprintf(out, "The intervals are at 99%% confidence, with seed %d.\n", r.Seed)
 	if rough {
 		fmt.Fprintln(out, "Rough odds come from a few wins, and may be off severalfold. A smaller --margin improves them.")
@@ -73,7 +73,7 @@ func (r *TuneReport) printMissed(out io.Writer) {
 		}
 		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\t%s\n", m.Variant, m.Mode, m.Figure, target, low, high)
 	}
-	table.Flush()
+	_ = table.Flush() // like the other lines of a report
 	if len(r.Tables) == 0 {
 		fmt.Fprintln(out, "The game draws from no Tunable table, so no weight can change. docs/studio/slot.md shows how to add one.")
 		return

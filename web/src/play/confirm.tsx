@@ -11,7 +11,7 @@ const roundCounts = [10, 25, 50, 100];
 const lossLimitsInStakes = [5n, 10n, 25n, 50n, 100n];
 
 /** A button that works only after a pause in tapping, so that taps meant for the game cannot confirm. */
-export function Confirm({ text, onConfirm }: { text: string; onConfirm: () => void }) {
+function Confirm({ text, onConfirm }: { text: string; onConfirm: () => void }) {
   const [armed, setArmed] = useState(false);
   const [earlyTaps, setEarlyTaps] = useState(0);
   useEffect(() => {

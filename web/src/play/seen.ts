@@ -11,8 +11,6 @@ interface Marks {
   /** The last few grants whose totals they have seen, and those that they have kept for later. */
   totalled: string[];
   postponed: string[];
-  /** The mode and the price of the ante that the player has agreed to. */
-  ante: string;
 }
 
 /** Lets a reload repeat the notices that the player has not confirmed, and no others. */

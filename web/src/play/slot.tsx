@@ -5,7 +5,6 @@ import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { hueOf, rolesOf, sampleOf } from "../screen/symbols";
 import { Meters, ScreenView, WinList } from "../screen/view";
-import { useAnteConsent } from "./ante";
 import { Banner, useBonus } from "./bonus";
 import { AutoplayDialog, PurchaseDialog } from "./confirm";
 import { Trouble } from "./connection";
@@ -71,8 +70,7 @@ export function Slot(props: Props) {
   const cost = exactCostOf(game, wager);
   const price = round || wager.grantId || cost === wager.stakeMinor ? "" : money(cost);
   const notice = useNotice(state, session, controls, { wager, cost }, () => setPanel("history"));
-  const anteDialog = useAnteConsent(state, controls, { wager, cost, open: Boolean(round) }, rules);
-  const covered = Boolean(panel || notice || anteDialog);
+  const covered = Boolean(panel || notice);
   const dropStrayClick = useStrayClickFilter(covered);
   const buttons = useRef<HTMLDivElement>(null);
   const focus = (selector: string) => buttons.current?.querySelector<HTMLElement>(selector)?.focus();
@@ -235,7 +233,6 @@ export function Slot(props: Props) {
       </div>
       <Trouble state={state} />
       {notice}
-      {!notice && !panel && anteDialog}
       {panel === "rules" && (
         <Dialog title={t("rules")} close={[t("close"), closePanel]}>
           <RulesText
