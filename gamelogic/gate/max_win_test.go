@@ -64,7 +64,8 @@ func TestCheck_TopWinOdds(t *testing.T) {
 		"odds that are too short":                {game(100, odds(100, "400")), gate.Fail, "but there were"},
 		"odds that are too long":                 {game(100, odds(100, "2500")), gate.Fail, "but there were"},
 		"odds of zero":                           {game(100, odds(100, "0")), gate.Fail, "but there were"},
-		"odds from a small sample":               {game(100, odds(100, "2500")+sampled(10_000, 4)), gate.Pass, "and there were"},
+		"odds from a small sample":               {game(100, odds(100, "1666.7")+sampled(10_000, 6)), gate.Pass, "and there were"},
+		"short odds beside a small sample":       {game(100, odds(100, "500")+sampled(10_000, 10)), gate.Fail, "but there were"},
 		"the same odds from a large sample":      {game(100, odds(100, "2500")+sampled(1e9, 400_000)), gate.Fail, "but there were"},
 		"odds that the sheet's sample denies":    {game(100, odds(100, "1200")+sampled(1e9, 1e6)), gate.Fail, "the computed value is 1000.0"},
 		"a prize that never comes":               {game(500, odds(500, "5000")), gate.Fail, "predicts 20.0 such wins in 100000 rounds, but there were 0"},
@@ -74,6 +75,12 @@ func TestCheck_TopWinOdds(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) { wantFinding(t, c.check(t), c.want, "par-top-win-one-in", c.want, c.says) })
 	}
+	t.Run("wrong odds that only a small sample excuses", func(t *testing.T) {
+		wantFinding(t, game(100, odds(100, "2500")+sampled(10_000, 4)).check(t), gate.Pass, "par-top-win-one-in", gate.Warn, "too few wins")
+		absent := game(500, odds(500, "3333.3")+`,"sampled_rounds":10000`)
+		absent.config = func(c *gate.Config) { reduced(c); c.Rounds = 200_000 }
+		wantFinding(t, absent.check(t), gate.Unproved, "par-top-win-one-in", gate.Unproved, "too few wins")
+	})
 }
 
 func TestCheck_CapBelowTheMaximumNeedsReview(t *testing.T) {

@@ -91,27 +91,38 @@ func (c *checker) topOddsSimulated(s *modeState, t *tally) []flag {
 		}
 	}
 	sample := c.sheetMode(s).sampleSize()
-	if x.known && x.listed == nil { // the sheet's sample lacks the prize, so the odds are not from that sample
+	if x.known && (x.listed == nil || math.Abs(float(x.listed.probability)-x.chance) > x.chance/20) { // the odds are not from the sheet's sample
 		sample = 0
 	}
 	k, n := float64(count), float64(t.Total.Rounds)
 	off := rounding(x.oneIn, 1/x.chance)
 	nearest := min(max(k/n, 1/(1/x.chance+off)), 1/max(1, 1/x.chance-off))
-	tail, verdict := countTail(k, n, nearest, sample), Pass
+	rare := func(chance, sample, z float64) bool {
+		return countTail(k, n, chance, sample) < math.Erfc(z/math.Sqrt2)/2
+	}
+	// A small sample is no excuse for odds that players could see to be wrong.
+	const mostOverstated, remeasure = 4, "; the sheet's odds rest on too few wins, so measure them with more rounds"
+	verdict, advice := Pass, ""
 	switch {
-	case tail < math.Erfc(zFail/math.Sqrt2)/2:
+	case rare(nearest, sample, zFail):
 		verdict = Fail
-	case tail < math.Erfc(z999/math.Sqrt2)/2:
+	case k < n*nearest/mostOverstated && rare(nearest/mostOverstated, 0, zFail):
+		verdict, advice = Unproved, remeasure
+	case rare(nearest, sample, z999):
 		verdict = Warn
+	case rare(nearest, 0, zFail):
+		verdict, advice = Warn, remeasure
 	case count == 0:
 		return nil
 	}
-	return []flag{newFlag(
+	f := newFlag(
 		verdict, checkTopOdds,
-		fmt.Sprintf("the PAR sheet says that mode %q pays %s stakes once in %s rounds, which predicts %s such wins in %d rounds, %s there were %d",
-			s.mode.Name, x.prize, x.oneIn, predicted(n*x.chance), t.Total.Rounds, conjunction(verdict), count),
+		fmt.Sprintf("the PAR sheet says that mode %q pays %s stakes once in %s rounds, which predicts %s such wins in %d rounds, %s there were %d%s",
+			s.mode.Name, x.prize, x.oneIn, predicted(n*x.chance), t.Total.Rounds, conjunction(verdict), count, advice),
 		[]Figure{{"written", x.oneIn}, {"predicted", predicted(n * x.chance)}, {"rounds_with_top_win", fmt.Sprint(count)}},
-	)}
+	)
+	f.settled = advice != ""
+	return []flag{f}
 }
 
 // predicted formats an expected number of events, which may be far below 1.

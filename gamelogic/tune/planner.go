@@ -59,18 +59,23 @@ func (p *planner) plan() {
 	})
 	keys = append([]float64{others, opening}, keys[:min(len(keys), mostPlans)]...)
 	var later spins
+	deviations := 0.0
 	for _, key := range keys {
 		if key != opening {
-			later = later.plus(p.states[key])
+			s := p.states[key]
+			later, deviations = later.plus(s), deviations+s.weight*math.Sqrt(s.variance())
 		}
 	}
 	p.plans = nil
+	// Once the openings are a small part of the work, more repeats would only make each round dearer.
+	perOpening := later.weight / max(p.states[opening].weight, 1e-300)
+	reference := max(math.Sqrt(p.states[opening].variance()), deviations/max(later.weight, 1e-300)*perOpening/max(3, 1.5*perOpening), 1e-9)
 	steps := 0.0
 	for _, key := range keys {
 		s := p.states[key]
 		// A state with few spins has missed its rare wins, so it is partly taken to be like the average one.
 		variance := (s.count*s.variance() + leastSpins*later.variance()) / (s.count + leastSpins)
-		repeats := min(1000, math.Sqrt(variance/max(p.states[opening].variance(), 1e-9)))
+		repeats := min(1000, math.Sqrt(variance)/reference)
 		if p.plans = append(p.plans, key, s.rest/max(s.weight, 1e-300), repeats); key != opening {
 			steps += s.weight * max(1, repeats)
 		}
@@ -78,9 +83,13 @@ func (p *planner) plan() {
 	if later.count >= leastSpins {
 		p.planLevels(steps, steps/later.weight)
 	}
-	// The states that have just got a plan no longer count among the others, so older spins fade.
-	s := p.states[others]
-	p.states[others] = spins{s.count / 8, s.weight / 8, s.rest / 8, s.winSquare / 8, s.gainSquare / 8}
+	// Older spins fade, because they had other weights and values, and other states counted among the others.
+	for key, s := range p.states {
+		p.states[key] = spins{s.count, s.weight / 4, s.rest / 4, s.winSquare / 4, s.gainSquare / 4}
+	}
+	for level := range p.levelVisits {
+		p.levelVisits[level] /= 4
+	}
 }
 
 // planLevels gives each level a small part of all steps, so that rounds reach a rare maximum win.

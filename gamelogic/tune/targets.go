@@ -1,11 +1,8 @@
 package tune
 
 import (
-	"bytes"
 	"cmp"
-	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"math"
 	"regexp"
@@ -96,21 +93,16 @@ func (o *oneIn) UnmarshalYAML(node *yaml.Node) error {
 	return nil
 }
 
-var (
-	unknownKey = regexp.MustCompile(`field (\S+) not found in type .*`)
-	wrongShape = regexp.MustCompile(`cannot unmarshal .*`)
-)
+var commaInBraces = regexp.MustCompile(`\{[^}]*\d,\d`)
 
 // ParseTargets reads a game's targets from YAML. It returns the variants with the highest RTP first.
 func ParseTargets(text []byte, m *gamelogic.Manifest) ([]Variant, error) {
 	var file targetsFile
-	decoder := yaml.NewDecoder(bytes.NewReader(text))
-	decoder.KnownFields(true)
-	err := decoder.Decode(&file)
-	if wrong, ok := errors.AsType[*yaml.TypeError](err); ok {
-		return nil, errors.New(wrongShape.ReplaceAllString(unknownKey.ReplaceAllString(wrong.Errors[0], `unknown key "$1"`), "the value has the wrong form"))
-	} else if err != nil && !errors.Is(err, io.EOF) {
-		return nil, errors.New(strings.TrimPrefix(err.Error(), "yaml: "))
+	if err := yamledit.Decode(text, &file, "`edgereel studio tune --help`"); err != nil {
+		if commaInBraces.Match(text) {
+			return nil, fmt.Errorf("%w (inside braces a comma separates entries: write 96.5 or 1500)", err)
+		}
+		return nil, err
 	}
 	if n := len(file.Variants); n == 0 || n > MaxVariants {
 		return nil, fmt.Errorf("it has %d variants, but must have 1 to %d", n, MaxVariants)

@@ -17,7 +17,7 @@ import (
 type Build struct {
 	Dir     string `arg:"" optional:"" help:"The project." default:"." placeholder:"DIR" type:"existingdir"`
 	Out     string `help:"The module to write; default is game.wasm in the project." short:"o" placeholder:"F" type:"path"`
-	Variant string `help:"Build a variant that tune has written; its module goes to variants/NAME." placeholder:"NAME"`
+	Variant string `help:"Build a variant that tune has written. Without --out, the module goes to variants/NAME, and must be the one that was tuned." placeholder:"NAME"`
 	Debug   bool   `help:"Keep the names of functions, so that a trap can name them. This changes the module's digest and can change its fuel."`
 	JSON    bool   `help:"Print JSON, see docs/cli-json.md."`
 }
@@ -61,8 +61,11 @@ func (b *Build) Do(ctx context.Context, out, log io.Writer) error {
 		if err != nil {
 			return err
 		}
-		if job.variant, err = readVariant(b.Dir, b.Variant, source, log); err != nil {
+		if job.variant, err = readVariant(b.Dir, b.Variant, source); err != nil {
 			return err
+		}
+		if b.Out != "" {
+			job.variant.digest = ""
 		}
 		job.out = cmp.Or(b.Out, filepath.Join(variantDir(b.Dir, b.Variant), "game.wasm"))
 	}
@@ -140,6 +143,9 @@ func compile(ctx context.Context, c compilation) (Compiled, error) {
 	if err == nil {
 		c.out, c.rustc = fresh, systemRustc
 		version, err = p.compile(&c, ctx)
+	}
+	if err == nil {
+		err = c.variant.verify(fresh)
 	}
 	if err == nil {
 		err = os.Rename(fresh, out)

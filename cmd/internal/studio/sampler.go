@@ -12,6 +12,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"syscall"
 
@@ -39,6 +40,8 @@ codegen-units = 1
 panic = "abort"
 `
 
+var rustHost = regexp.MustCompile(`host: (\S+)`)
+
 // buildSampler compiles a project natively with the tuner's sampler, and returns the program.
 func buildSampler(ctx context.Context, dir string, log io.Writer) (string, error) {
 	c := &compilation{dir: dir, log: log, rustc: systemRustc}
@@ -63,10 +66,16 @@ func buildSampler(ctx context.Context, dir string, log io.Writer) (string, error
 		return "", fmt.Errorf("write the sampler: %w", err)
 	}
 	env := append(variant{}.environment(), "RUSTC="+chain.rustc, "CARGO_TARGET_DIR="+work, "EDGEREEL_TUNING=1", "RUSTFLAGS=-C target-cpu=native")
-	if err := c.run(ctx, env, chain.cargo, "build", "--quiet", "--release", "--manifest-path", filepath.Join(work, "Cargo.toml")); err != nil {
+	// The project's or the user's settings may name WebAssembly as the default target.
+	version, err := exec.CommandContext(ctx, chain.rustc, "-vV").Output()
+	host := rustHost.FindSubmatch(version)
+	if host == nil {
+		return "", errors.Join(errors.New("`rustc -vV` does not name this machine's target"), err)
+	}
+	if err := c.run(ctx, env, chain.cargo, "build", "--quiet", "--release", "--target", string(host[1]), "--manifest-path", filepath.Join(work, "Cargo.toml")); err != nil {
 		return "", fmt.Errorf(`build the game natively, which needs "rlib" in its crate-type, and no_std only for wasm32: %w`, err)
 	}
-	return exec.LookPath(filepath.Join(work, "release", "sampler"))
+	return exec.LookPath(filepath.Join(work, string(host[1]), "release", "sampler"))
 }
 
 // rustPackage finds a package's name and the directory of its kit in the output of `cargo metadata`.

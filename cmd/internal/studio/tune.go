@@ -68,7 +68,7 @@ func (t *Tune) Do(ctx context.Context, out io.Writer, p *Progress) error {
 	}
 	variants, err := tune.ParseTargets(text, source.Manifest)
 	if err != nil {
-		return fmt.Errorf("%w: %s: %w; `edgereel studio tune --help` has an example", ErrUsage, path, err)
+		return fmt.Errorf("%w: %s: %w", ErrUsage, path, err)
 	}
 	for _, v := range variants { // before the long search
 		if _, err := sheetToUpdate(filepath.Join(variantDir(t.Dir, v.Name), "par.json"), v.ID); err != nil {

@@ -197,12 +197,15 @@ func TestTune(t *testing.T) {
 		}
 	})
 
-	t.Run("reports a game's panic", func(t *testing.T) {
+	t.Run("refuses a changed game's variant, and reports its panic", func(t *testing.T) {
 		source, err := os.ReadFile(filepath.Join(dir, "src", "lib.rs"))
 		if err != nil {
 			t.Fatal(err)
 		}
 		writeProjectFile(t, dir, "src/lib.rs", strings.Replace(string(source), "let mut spin", `assert!(multiplier < 5, "too high"); let mut spin`, 1))
+		if err := (&Build{Dir: dir, Variant: "88"}).Do(t.Context(), io.Discard, io.Discard); err == nil || !strings.Contains(err.Error(), "differs from the one that was tuned") {
+			t.Errorf("a variant of a changed game: %v", err)
+		}
 		if _, err := runTune(t, command); err == nil || !strings.Contains(err.Error(), "too high") || !strings.Contains(err.Error(), "lib.rs") {
 			t.Error(err)
 		}
@@ -231,6 +234,7 @@ impl Game for Prize {
 "modes":[{"id":0,"name":"base","cost_x100":100,"rtp":"0.9","hit_frequency":"0.5","max_win_x":2}],"actions":[{"id":1,"name":"spin"}]}"#;
     fn play<D: Draws>(_: &Input, draws: &mut D, out: Output) -> Result<Answer, Refusal> { Ok(out.close(weighted(&PRIZES, draws))) }
 }`
+	t.Setenv("CARGO_BUILD_TARGET", "wasm32-unknown-unknown")
 	dir := newProject(t, "rust")
 	writeProjectFile(t, dir, "src/lib.rs", source)
 	writeProjectFile(t, dir, "targets.yaml", "variants: {95: {rtp: 95%}}")
@@ -245,7 +249,7 @@ impl Game for Prize {
 
 	// The only useful weight starts at one in 10,000, and a check enumerates the game.
 	r, err := runTune(t, command)
-	if err != nil {
+	if err != nil || r.Variants[0].Modes[0].RTP.Half != 0 {
 		t.Fatalf("%+v, %v", r, err)
 	}
 	check := Check{Module: filepath.Join(r.Variants[0].Dir, "game.wasm"), Par: filepath.Join(r.Variants[0].Dir, "par.json"), Margin: "0.01", Seed: 1, Rounds: 1e5, MaxLeaves: 1e8}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/edgereel/edgereel/gamelogic/gate"
 	"github.com/edgereel/edgereel/gamelogic/proof"
@@ -31,7 +32,7 @@ func writeVariants(ctx context.Context, project string, source *InspectReport, v
 	}
 	for i, v := range variants {
 		dir := list[i].Dir
-		weights, err := json.MarshalIndent(weightsFile{source.ModuleDigest, v.Weights}, "", " ")
+		weights, err := json.MarshalIndent(weightsFile{list[i].ModuleDigest, v.Weights}, "", " ")
 		if err == nil {
 			err = writeChanged(dir, map[string][]byte{"weights.json": append(weights, '\n')})
 		}
@@ -45,7 +46,13 @@ func writeVariants(ctx context.Context, project string, source *InspectReport, v
 			return nil, fmt.Errorf("write %s, which may now be incomplete: %w", dir, err)
 		}
 	}
-	return list, nil
+	sheets, err := filepath.Glob(filepath.Join(quoted(project), "variants", "*", "par.json"))
+	for _, sheet := range sheets {
+		if dir := filepath.Dir(sheet); !slices.ContainsFunc(list, func(v TunedVariant) bool { return v.Dir == dir }) {
+			p.say("%s is not among the targets, so it keeps the game as it was tuned before", dir)
+		}
+	}
+	return list, err
 }
 
 // buildTuned builds a variant. If one of its modes can be enumerated, it corrects the sheet and builds again.
@@ -60,14 +67,15 @@ func buildTuned(ctx context.Context, c compilation, source *InspectReport, v tun
 	if err != nil {
 		return nil, err
 	}
-	if changed, err := useExactFigures(ctx, c.out, v.Sheet, p); err != nil || !changed {
+	if changed, err := useExactFigures(ctx, c.out, v, p); err != nil || !changed {
 		return built, err
 	}
 	return build()
 }
 
 // useExactFigures replaces the measured figures of each mode that a check would enumerate, because it then accepts no others.
-func useExactFigures(ctx context.Context, module string, sheet *gate.PAR, p *Progress) (changed bool, err error) {
+func useExactFigures(ctx context.Context, module string, v tune.Tuned, p *Progress) (changed bool, err error) {
+	sheet := v.Sheet
 	game, host, err := loadForDiagnosis(ctx, module)
 	if err != nil {
 		return false, err
@@ -92,7 +100,19 @@ func useExactFigures(ctx context.Context, module string, sheet *gate.PAR, p *Pro
 			exact.TopWinX, exact.TopWinOneIn, exact.SampledRounds = measured.TopWinX, measured.TopWinOneIn, measured.SampledRounds
 		}
 		sheet.Modes[i], changed = exact, true
+		reportExact(&v.Modes[i], &res)
 		sheet.Method += fmt.Sprintf("; the figures of %s are then from all its sequences of draws", exact.Name)
 	}
 	return changed, nil
+}
+
+// reportExact puts the figures of an enumeration into the report, with intervals of no width.
+func reportExact(x *tune.Figures, res *proof.ExactResult) {
+	x.RTP, x.HitFrequency, x.SD = tune.Interval{Value: *float(res.RTP)}, tune.Interval{Value: *float(res.HitFrequency)}, *root(res.Variance)
+	if share := res.FeatureFrequency; share != nil && share.Sign() > 0 {
+		x.FeatureOneIn = &tune.Interval{Value: 1 / *float(share)}
+	}
+	if n := len(res.Wins); n > 0 {
+		x.MaxWinOneIn = &tune.Interval{Value: 1 / *float(res.Wins[n-1].Probability)}
+	}
 }

@@ -2,12 +2,14 @@ package studio
 
 import (
 	"context"
+	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
 	"maps"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -21,12 +23,13 @@ import (
 type variant struct {
 	weights  map[string][]uint32
 	manifest []byte
+	// digest, if not empty, is what the module must have. Any other may not be what was tuned.
+	digest string
 }
 
 // weightsFile is a variant's weights.json.
 type weightsFile struct {
-	// SourceDigest is the digest of the module with the source's own weights, when it was tuned.
-	SourceDigest string              `json:"source_digest"`
+	ModuleDigest string              `json:"module_digest"` // of the module that tune has built
 	Weights      map[string][]uint32 `json:"weights"`
 }
 
@@ -66,8 +69,8 @@ func buildAdmitted(ctx context.Context, c compilation) (*InspectReport, error) {
 	return seen, err
 }
 
-// readVariant reads what tune has written. It warns if the source has changed since.
-func readVariant(project, name string, source *InspectReport, log io.Writer) (variant, error) {
+// readVariant reads what tune has written.
+func readVariant(project, name string, source *InspectReport) (variant, error) {
 	dir := variantDir(project, name)
 	text, err := textfile.ReadFile(filepath.Join(dir, "weights.json"))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -84,10 +87,21 @@ func readVariant(project, name string, source *InspectReport, log io.Writer) (va
 	if err != nil {
 		return variant{}, fmt.Errorf("read par.json in %s: %w", dir, err)
 	}
-	if file.SourceDigest != source.ModuleDigest {
-		fmt.Fprintf(log, "The source or the compiler has changed since variant %s was tuned. If the maths or the version has, run `edgereel studio tune` again.\n", name)
+	v, err := newVariant(source, sheet, file.Weights)
+	v.digest = file.ModuleDigest
+	return v, err
+}
+
+// verify returns an error if the variant has a digest, and a built module has another.
+func (v variant) verify(module string) error {
+	if v.digest == "" {
+		return nil
 	}
-	return newVariant(source, sheet, file.Weights)
+	wasm, err := os.ReadFile(module)
+	if err == nil && digestText(sha256.Sum256(wasm)) != v.digest {
+		return errors.New("the module differs from the one that was tuned, so the source, the compiler or its flags have changed: run `edgereel studio tune` again, or build it elsewhere with --out")
+	}
+	return err
 }
 
 func newVariant(source *InspectReport, sheet *gate.PAR, weights map[string][]uint32) (variant, error) {
@@ -96,5 +110,5 @@ func newVariant(source *InspectReport, sheet *gate.PAR, weights map[string][]uin
 		return variant{}, fmt.Errorf("%w: run `edgereel studio tune` again", err)
 	}
 	text, err := json.Marshal(manifest)
-	return variant{weights, text}, err
+	return variant{weights: weights, manifest: text}, err
 }

@@ -3,14 +3,11 @@
 package brandfile
 
 import (
-	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
 	"io"
-	"regexp"
 	"strconv"
-	"strings"
 
 	"go.yaml.in/yaml/v3"
 
@@ -35,11 +32,6 @@ func (i *Integer) UnmarshalYAML(node *yaml.Node) error {
 	return nil
 }
 
-var (
-	unknownKey = regexp.MustCompile(`field (.*) not found in type .*`)
-	wrongShape = regexp.MustCompile(`cannot unmarshal .*`)
-)
-
 // decode also returns the keys that the file turns off, for SetBrandRequest.allow_removal.
 func decode(r io.Reader, into any) (turnedOff []string, _ error) {
 	limited := &io.LimitedReader{R: r, N: maxFileBytes + 1}
@@ -51,49 +43,10 @@ func decode(r io.Reader, into any) (turnedOff []string, _ error) {
 		return nil, err
 	}
 	var document any
-	if err = decodeStrictly(text, into); err == nil {
+	if err = yamledit.Decode(text, into, "docs/reference/brands.md"); err == nil {
 		err = cmp.Or(yamledit.RefuseBlankKeys(text), yaml.Unmarshal(text, &document))
 	}
 	return api.KeysTurnedOff(document), err
-}
-
-func decodeStrictly(text []byte, into any) error {
-	decoder := yaml.NewDecoder(bytes.NewReader(text))
-	decoder.KnownFields(true)
-	err := decoder.Decode(into)
-	if wrong, ok := errors.AsType[*yaml.TypeError](err); ok {
-		message := unknownKey.ReplaceAllString(wrong.Errors[0], `unknown key "$1"`)
-		return errors.New(wrongShape.ReplaceAllString(message, "the value has the wrong form: see the example in docs/reference/brands.md") + likelyCause(text))
-	}
-	var rest any
-	switch {
-	case errors.Is(err, io.EOF):
-		return errors.New("the file is empty")
-	case err != nil:
-		return errors.New(strings.TrimPrefix(err.Error(), "yaml: ") + likelyCause(text))
-	case !errors.Is(decoder.Decode(&rest), io.EOF):
-		return errors.New("the file has more than one document")
-	}
-	return nil
-}
-
-// likelyCause names a common mistake in a file that could not be parsed, or returns "".
-func likelyCause(text []byte) string {
-	isJSON := bytes.HasSuffix(bytes.TrimSpace(text), []byte("}"))
-	for i, line := range strings.Split(string(text), "\n") {
-		switch line = strings.TrimLeft(line, " "); {
-		case strings.HasPrefix(line, "#"):
-		case strings.HasPrefix(line, "```"):
-			return fmt.Sprintf(" (line %d is a Markdown fence: remove it)", i+1)
-		case strings.HasPrefix(strings.TrimSpace(line), "//"):
-			return fmt.Sprintf(" (line %d starts with //: use # for comments)", i+1)
-		case strings.HasPrefix(line, "\t") && !isJSON:
-			return fmt.Sprintf(" (line %d is indented with a tab: use spaces)", i+1)
-		case strings.Contains(line, "\u00a0"):
-			return fmt.Sprintf(" (line %d has a non-breaking space: use an ordinary one)", i+1)
-		}
-	}
-	return ""
 }
 
 // WriteYAML writes a value of this package in the form in which it is read.
