@@ -33,7 +33,8 @@ func (f *fit) search(ctx context.Context, variants []Variant) (all []Missed, err
 	return all, nil
 }
 
-// missed returns the targets of a variant that are out of reach. One that only gives way to another is left out.
+// missed returns the targets of a variant that are out of reach. One that was missed only because of
+// a later one is held while the later ranges are measured, and is left out.
 func (f *fit) missed(ctx context.Context, v int, variant Variant) ([]Missed, error) {
 	var met []goal
 	nearest := map[int]Interval{}
@@ -45,18 +46,20 @@ func (f *fit) missed(ctx context.Context, v int, variant Variant) ([]Missed, err
 			met = append(met, g)
 		}
 	}
-	var outside, conflicting []Missed
+	var outside, inside []Missed
 	for _, i := range slices.Sorted(maps.Keys(nearest)) {
 		g := f.goals[v][i]
+		if slices.ContainsFunc(outside, func(m Missed) bool { return m.Mode == g.mode.Name }) {
+			continue // the target that is out of reach has probably pulled this one away
+		}
 		low, high, err := f.span(ctx, g, met, &variant.Targets[i])
 		if err != nil {
 			return nil, err
 		}
-		// The search for the target has measured the near end more precisely, unless another target pulled at it too.
-		x, onlyMiss := nearest[i], len(nearest) == 1
-		if x.Value < g.value && (x.Value > high.Value || onlyMiss && high.Value-high.Half < g.value) {
+		// The search for a single target has measured the near end more precisely.
+		if x := nearest[i]; len(nearest) == 1 && x.Value < g.value && high.Value-high.Half < g.value {
 			high = x
-		} else if x.Value > g.value && (x.Value < low.Value || onlyMiss && low.Value+low.Half > g.value) {
+		} else if len(nearest) == 1 && x.Value > g.value && low.Value+low.Half > g.value {
 			low = x
 		}
 		low.Value, high.Value = max(0, min(low.Value, high.Value)), max(low.Value, high.Value)
@@ -67,11 +70,12 @@ func (f *fit) missed(ctx context.Context, v int, variant Variant) ([]Missed, err
 		if !m.isInRange() {
 			outside = append(outside, m)
 		} else {
-			conflicting = append(conflicting, m)
+			g.slack = rtpSlack
+			inside, met = append(inside, m), append(met, g)
 		}
 	}
 	if outside == nil {
-		return conflicting, nil
+		return inside, nil
 	}
 	return outside, nil
 }
@@ -82,6 +86,9 @@ func (f *fit) span(ctx context.Context, g goal, met []goal, t *Target) (low, hig
 	ends.margin, ends.stage, ends.modes, ends.goals, ends.tables = coarse/4, 0, nil, make([][]goal, 2), slices.Clone(f.tables)
 	ends.shares = [][]float64{f.tables.even(), f.tables.even()}
 	ends.ranging = true
+	if g.figure != RTP { // then the time goes into the RTPs that are held
+		ends.margin = coarse
+	}
 	ends.progress = func(p Progress) { p.Range = t; f.progress(p) }
 	copies := map[*mode]*mode{}
 	for end, direction := range []float64{-1, 1} {

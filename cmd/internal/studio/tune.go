@@ -129,13 +129,13 @@ func (p *Progress) followTuning() func(tune.Progress) {
 	return func(x tune.Progress) {
 		if x.Range != ranged && x.Range != nil {
 			ranged = x.Range
-			p.say("the %s of mode %s is out of reach, so its range is measured", ranged.Figure, ranged.Mode)
+			p.say("the %s target %g of mode %s was missed, so its range is measured", ranged.Figure, ranged.Value, ranged.Mode)
 		}
 		switch {
 		case x.Done == 1:
 			begun = p.Now()
-			p.begin(fmt.Sprintf("stage %d", x.Stage))
-		case x.Total > 0 && (p.Live || p.Now().Sub(begun) > 5*time.Second):
+			p.begin(fmt.Sprintf("samples of stage %d:", x.Stage))
+		case x.Total > 0 && p.Now().Sub(begun) > 2*time.Second:
 			p.tell(uint64(x.Done), uint64(x.Total))
 		case x.Total == 0 && x.Half < best && x.Range == nil:
 			best = x.Half

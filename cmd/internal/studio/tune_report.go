@@ -63,7 +63,7 @@ func (r *TuneReport) print(out io.Writer) {
 }
 
 func (r *TuneReport) printMissed(out io.Writer) {
-	fmt.Fprintln(out, "Nothing was written, because these targets cannot be met. A range keeps the variant's targets that can.")
+	fmt.Fprintln(out, "Nothing was written, because these targets cannot be met. Each range keeps the variant's other targets that were met.")
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "variant\tmode\tfigure\ttarget\tlowest\thighest")
 	for _, m := range r.Missed {
