@@ -19,8 +19,12 @@ func TestProject(t *testing.T) {
 		"c":              {"game.c", "edgereel.h"},
 		"go":             {"go.mod", "main.go", "edgereel/edgereel.go", "edgereel/block.go", "edgereel/module.go", "edgereel/native.go"},
 	}
-	for _, name := range []string{"mod", "paytable", "round", "screen", "spin", "wins"} {
-		wants["rust"] = append(wants["rust"], "edgereel/src/slot/"+name+".rs")
+	mechanics, err := os.ReadDir(filepath.Join("rust", "src", "slot"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, file := range mechanics {
+		wants["rust"] = append(wants["rust"], "edgereel/src/slot/"+file.Name())
 	}
 	for _, language := range sdk.Languages() {
 		files, err := sdk.ProjectFrom(language, sdk.Starter, "owl-run", "Owl Run")

@@ -33,7 +33,7 @@ path = "main.rs"
 
 [dependencies]
 game = { package = %q, path = "../.." }
-edgereel = { path = %q }
+edgereel.path = %q
 
 [profile.release]
 codegen-units = 1
@@ -55,7 +55,7 @@ func buildSampler(ctx context.Context, dir string, log io.Writer) (string, error
 	}
 	name, kit := rustPackage(c.ask(ctx, chain.cargo, "metadata", "--no-deps", "--format-version", "1"), filepath.Join(work, "..", "..", "Cargo.toml"))
 	if _, err := os.Stat(filepath.Join(kit, "src", "slot", "weights.rs")); err != nil {
-		return "", errors.New("the project has no kit that can be tuned: replace its directory edgereel with that of a project from `edgereel studio init --lang rust`")
+		return "", errors.New("the project has no kit that can be tuned: copy the directory edgereel/ of a new project from `edgereel studio init --lang rust`")
 	}
 	files, err := sdk.Sampler()
 	if err != nil {
