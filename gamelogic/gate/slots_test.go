@@ -44,6 +44,9 @@ func TestCheck_UnitStakeNeedsNoOtherStakes(t *testing.T) {
 func TestCheck_HopelessEnumerationNeverStarts(t *testing.T) {
 	t.Parallel()
 	x := slot("0.5", "0.5", 1, tiny.If(tiny.Equal(tiny.Draw(10), tiny.I32(9)), tiny.Join(screen, coinToss), coinToss), "")
+	// Without a unit stake, the replays at other stakes would report progress in the same stage.
+	change := x.change
+	x.change = func(g *tiny.Game) { change(g); g.Manifest.UnitStake = 1 }
 	x.config = func(c *gate.Config) {
 		reduced(c)
 		c.MaxLeaves = 1e6
