@@ -161,7 +161,7 @@ func TestCheck_ReferenceGames(t *testing.T) {
 		if err := errors.Join(r.WriteHTML(&page), r.WriteText(&text)); err != nil {
 			t.Fatal(err)
 		}
-		if n := strings.Count(page.String(), "<svg"); n != 2*len(r.Modes) {
+		if n := strings.Count(page.String(), "<svg"); n != 4*len(r.Modes) { // features, symbols, distribution and convergence
 			t.Errorf("%s: %d plots for %d modes", game, n, len(r.Modes))
 		}
 		for _, far := range []string{"http:", "https:", "src=", "url(", "@import", "<script"} {
