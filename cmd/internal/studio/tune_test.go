@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io"
 	"math"
+	"math/big"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -13,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/edgereel/edgereel/gamelogic/proof"
 	"github.com/edgereel/edgereel/gamelogic/tune"
 	"github.com/edgereel/edgereel/testkit/tier"
 )
@@ -284,6 +286,17 @@ func TestLong_TuneIntervalsCoverTheExactRTP(t *testing.T) {
 	t.Logf("%d of %d intervals miss the exact RTP, and the mean error is %.3f half-widths", outside, intervals, errorSum/float64(intervals))
 	if outside > 9 || math.Abs(errorSum)/float64(intervals) > 0.15 {
 		t.Error("the intervals are too narrow or off centre")
+	}
+}
+
+func TestReportExact_GivesOddsOnlyForTheDeclaredMaximum(t *testing.T) {
+	half := big.NewRat(1, 2)
+	res := proof.ExactResult{RTP: half, HitFrequency: half, Variance: half, Wins: []proof.Win{{WinMinor: 199, Probability: half}}}
+	var reached, unreached tune.Figures
+	reportExact(&reached, &res, 2, 100)
+	reportExact(&unreached, &res, 3, 100)
+	if reached.MaxWinOneIn == nil || reached.MaxWinOneIn.Value != 2 || unreached.MaxWinOneIn != nil {
+		t.Errorf("a top win of 1.99 has the odds %v at a maximum of 2, and %v at one of 3", reached.MaxWinOneIn, unreached.MaxWinOneIn)
 	}
 }
 

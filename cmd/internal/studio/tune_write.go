@@ -100,19 +100,20 @@ func useExactFigures(ctx context.Context, module string, v tune.Tuned, p *Progre
 			exact.TopWinX, exact.TopWinOneIn, exact.SampledRounds = measured.TopWinX, measured.TopWinOneIn, measured.SampledRounds
 		}
 		sheet.Modes[i], changed = exact, true
-		reportExact(&v.Modes[i], &res)
+		reportExact(&v.Modes[i], &res, exact.MaxWinX, stakeMinor)
 		sheet.Method += fmt.Sprintf("; the figures of %s are then from all its sequences of draws", exact.Name)
 	}
 	return changed, nil
 }
 
 // reportExact puts the figures of an enumeration into the report, with intervals of no width.
-func reportExact(x *tune.Figures, res *proof.ExactResult) {
+func reportExact(x *tune.Figures, res *proof.ExactResult, maxWinX, stakeMinor int64) {
 	x.RTP, x.HitFrequency, x.SD = tune.Interval{Value: *float(res.RTP)}, tune.Interval{Value: *float(res.HitFrequency)}, *root(res.Variance)
 	if share := res.FeatureFrequency; share != nil && share.Sign() > 0 {
 		x.FeatureOneIn = &tune.Interval{Value: 1 / *float(share)}
 	}
-	if n := len(res.Wins); n > 0 {
+	// A declared maximum is rounded up to whole stakes.
+	if n := len(res.Wins); n > 0 && res.Wins[n-1].WinMinor > (maxWinX-1)*stakeMinor {
 		x.MaxWinOneIn = &tune.Interval{Value: 1 / *float(res.Wins[n-1].Probability)}
 	}
 }
