@@ -113,6 +113,41 @@ func TestSteps_InterruptWaitsForSimulations(t *testing.T) {
 	}
 }
 
+// summaryScript runs two steps as separate commands, as a full run does. The second simulation
+// of the first one fails.
+const summaryScript = `set -euo pipefail
+source "$LIBRARY"
+go() { :; }
+mktemp() { mkdir scratch && echo scratch; }
+scratch/edgereel-chaos() {
+	echo '{"stack":"shards","faults":{},"violations":[],"again":"sim --seed 1","cpu_s":1}'
+	echo '{"stack":"shards","faults":{},"violations":["a cent is missing"],"again":"sim --seed 2","cpu_s":1}'
+	echo '{"virtual_hours":0,"faults":0,"acknowledged":9,"unknown":0,"violations":1,"cpu_s":2}'
+	return 1
+}
+ln -s "${LIBRARY%/*}" .ci
+STEPS=(simulations later)
+run_step() { [ "$1" = later ] || simulations 1 1; }
+export SUMMARY=summary
+(main simulations) >/dev/null || true
+(main later) >/dev/null
+cat summary`
+
+func TestSteps_SummaryNamesAFailedSimulation(t *testing.T) {
+	if _, err := exec.LookPath("node"); err != nil {
+		t.Skip(err)
+	}
+	cmd := exec.CommandContext(t.Context(), "bash", "-c", summaryScript)
+	cmd.Dir, cmd.Env = t.TempDir(), []string{"PATH=" + os.Getenv("PATH"), "LIBRARY=" + stepsLibrary(t)}
+	out, err := cmd.CombinedOutput()
+	printed := strings.Join(strings.Fields(string(out)), " ")
+	for _, want := range []string{"FAIL: shards: sim --seed 2 a cent is missing", "simulations FAILED with 1", "later ok"} {
+		if err != nil || !strings.Contains(printed, want) || strings.Contains(printed, "--seed 1") {
+			t.Errorf("want %q, got %v and:\n%s", want, err, out)
+		}
+	}
+}
+
 // installerScript tries to take the lock while an installer runs, and again afterwards,
 // when a server that the installer started is still running.
 const installerScript = `set -euo pipefail
