@@ -88,7 +88,7 @@ func restoreTimesMS(ctx context.Context, series backup.Series, shard uint32) (ti
 			if i+1 < len(snapshots) {
 				endMS = min(endMS, snapshots[i+1].ToMS)
 			}
-			if w.FromMS <= m.RestorePointMS && m.ToMS < endMS {
+			if w.FromMS <= max(m.RestorePointMS, m.ToMS) && m.ToMS < endMS {
 				timesMS = append(timesMS, endMS-1)
 			}
 		}

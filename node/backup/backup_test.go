@@ -293,6 +293,25 @@ func TestOpen_IgnoresAnUnfinishedSeries(t *testing.T) {
 	f.wantReplay(Latest, 40, nil)
 }
 
+// A restore to the cutoff cannot use a snapshot whose ledger time is later, whatever the uploader's clock said.
+func TestPrune_AfterClocksGoBack(t *testing.T) {
+	const minuteMS = 60 * 1000
+	f := newFixture(t)
+	for _, at := range []Position{
+		{Index: 1, ToMS: 10 * minuteMS, RestorePointMS: 10 * minuteMS},
+		{Index: 2, ToMS: 64 * minuteMS, RestorePointMS: 60 * minuteMS},
+	} {
+		_, err := f.Put(t.Context(), Manifest{Kind: KindSnapshot, Group: 9, Position: at}, func(io.Writer) error { return nil })
+		must(t, err)
+	}
+	must(t, f.PutHead(t.Context(), 9, Head{Position: Position{Index: 1}}))
+	const cutoffMS = 62 * minuteMS
+	must(t, f.Prune(t.Context(), 9, cutoffMS, Latest))
+	if chain, err := f.Chain(t.Context(), 9, cutoffMS); err != nil || chain.Snapshot.Index != 1 {
+		t.Errorf("a restore to the cutoff starts at entry %d: %v", chain.Snapshot.Index, err)
+	}
+}
+
 func TestPrune_MisdatedSnapshots(t *testing.T) {
 	const dayMS = 24 * 60 * 60 * 1000
 	// Each snapshot has the day of its ledger and of its uploader. Today is 100, and 93 must stay restorable.

@@ -13,15 +13,15 @@ import (
 // idle shard, it advances only once a minute.
 const MaxLedgerLagMS = int64(5 * time.Minute / time.Millisecond)
 
-// takenMS returns the date in a snapshot's name. If the uploader's clock contradicts the ledger's
-// time, the latter counts, because a restore goes by that.
+// takenMS returns the date in a snapshot's name. A restore goes by the ledger's time, so that
+// counts if the uploader's clock is behind it, or further ahead than an idle shard explains.
 func takenMS(snapshot string) int64 {
 	numbers := numbersIn(snapshot)
 	ledgerMS, clockMS := int64(numbers[1]), int64(numbers[2])
-	if ledgerMS != 0 && max(clockMS-ledgerMS, ledgerMS-clockMS) > MaxLedgerLagMS {
+	if ledgerMS != 0 && clockMS-ledgerMS > MaxLedgerLagMS {
 		return ledgerMS
 	}
-	return clockMS
+	return max(clockMS, ledgerMS)
 }
 
 // Prune deletes the snapshots and entries of a group that no restore to cutoffMS or

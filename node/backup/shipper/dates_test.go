@@ -2,7 +2,9 @@ package shipper
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"os"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -68,6 +70,34 @@ func TestFutureDatesHeal(t *testing.T) {
 			})
 		})
 	}
+}
+
+// The clocks are set back during an outage that the log does not outlast. The ledger's time never goes back.
+func TestGapIsListedAfterClocksGoBack(t *testing.T) {
+	withCluster(t, time.Hour, func(t *testing.T, c *cluster) {
+		must(t, os.Rename(c.dir.Root, c.dir.Root+".away"))
+		c.play(10)
+		gapMS := time.Now().UnixMilli()
+		c.ahead.Store(int64(-4 * time.Minute))
+		c.play(10)
+		must(t, c.log.DeleteRange(1, c.last()-2))
+		must(t, os.Rename(c.dir.Root+".away", c.dir.Root))
+		c.play(10)
+		c.ahead.Store(0)
+		c.play(10)
+
+		if err := c.restore(gapMS); !errors.Is(err, backup.ErrGap) {
+			t.Fatalf("a restore into the outage gives %v", err)
+		}
+		windows, err := c.open().Windows(t.Context(), 0, c.head())
+		must(t, err)
+		if len(windows) != 2 || windows[0].ToMS >= gapMS || windows[1].FromMS <= gapMS {
+			t.Fatalf("the windows %v do not leave out %d", windows, gapMS)
+		}
+		for _, w := range windows {
+			must(t, errors.Join(c.restore(w.FromMS), c.restore(w.ToMS-1)))
+		}
+	})
 }
 
 func TestNodeWithoutClusterTimeDoesNotUpload(t *testing.T) {
