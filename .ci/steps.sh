@@ -205,9 +205,9 @@ exit_interrupted() {
 
 # main runs the named steps, or all of them, and continues after a failure. If RESUME is
 # set, it skips the steps that passed in an interrupted or failed run of the same command.
-# If SUMMARY names a file, it also appends the failed tests and the results to it.
+# If EDGEREEL_SUMMARY names a file, it also appends the failed tests and the results to it.
 main() {
-	export -n SUMMARY # tests call these scripts too
+	export -n EDGEREEL_SUMMARY # tests call these scripts too
 	local chosen=() failed=() skipped=() name number=0 began status seconds fresh= progress=/dev/null output= failures= interrupted=
 	local -A results=()
 	for name in "$@"; do
@@ -279,7 +279,7 @@ main() {
 	{
 		[[ $failures != *[![:space:]]* ]] || printf '== failed tests\n%s' "$failures"
 		print_results
-	} | tee -a "${SUMMARY:-/dev/null}"
+	} | tee -a "${EDGEREEL_SUMMARY:-/dev/null}"
 	if [ ${#failed[@]} -gt 0 ]; then
 		echo "== FAILED: ${failed[*]}; $SECONDS s in all"
 		exit 1

@@ -128,7 +128,7 @@ scratch/edgereel-chaos() {
 ln -s "${LIBRARY%/*}" .ci
 STEPS=(simulations later)
 run_step() { [ "$1" = later ] || simulations 1 1; }
-export SUMMARY=summary
+export EDGEREEL_SUMMARY=summary
 (main simulations) >/dev/null || true
 (main later) >/dev/null
 cat summary`
