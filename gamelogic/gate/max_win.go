@@ -53,9 +53,13 @@ func (c *checker) maxWin(s *modeState, r *Mode) {
 	c.add(StageFigures, checkMaxWin, name, Pass, figures, "the largest observed win of mode %q pays %.4f stakes, within the declared maximum of %d", name, r.Simulated.MaxWinX, s.mode.MaxWinX)
 }
 
-// isMaximum reports whether a win is the declared maximum, which is rounded up to whole stakes.
+// IsMaximumWin reports whether a win is the declared maximum, which is rounded up to whole stakes.
+func IsMaximumWin(winMinor, stakeMinor, maxWinX int64) bool {
+	return winMinor > 0 && (winMinor-1)/stakeMinor+1 >= maxWinX
+}
+
 func (s *modeState) isMaximum(winMinor int64) bool {
-	return winMinor > 0 && (winMinor-1)/s.report.StakeMinor+1 >= s.mode.MaxWinX
+	return IsMaximumWin(winMinor, s.report.StakeMinor, s.mode.MaxWinX)
 }
 
 // unseenMaximum judges a maximum that no simulated round paid.

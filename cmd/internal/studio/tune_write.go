@@ -112,8 +112,7 @@ func reportExact(x *tune.Figures, res *proof.ExactResult, maxWinX, stakeMinor in
 	if share := res.FeatureFrequency; share != nil && share.Sign() > 0 {
 		x.FeatureOneIn = &tune.Interval{Value: 1 / *float(share)}
 	}
-	// A declared maximum is rounded up to whole stakes.
-	if n := len(res.Wins); n > 0 && res.Wins[n-1].WinMinor > (maxWinX-1)*stakeMinor {
+	if n := len(res.Wins); n > 0 && gate.IsMaximumWin(res.Wins[n-1].WinMinor, stakeMinor, maxWinX) {
 		x.MaxWinOneIn = &tune.Interval{Value: 1 / *float(res.Wins[n-1].Probability)}
 	}
 }
