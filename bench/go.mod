@@ -12,7 +12,7 @@ require (
 )
 
 require (
-	connectrpc.com/connect/v2 v2.2.0 // indirect
+	connectrpc.com/connect/v2 v2.2.1 // indirect
 	connectrpc.com/cors v0.1.0 // indirect
 	filippo.io/age v1.4.0 // indirect
 	filippo.io/hpke v0.4.0 // indirect
