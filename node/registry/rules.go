@@ -55,7 +55,8 @@ const (
 	areaRestoreRules = 8
 
 	switchRules = 9
-	newestRules = 9
+
+	newestRules = 10
 )
 
 // MinRules are the oldest rules under which the registry has a ready leader. Operations and

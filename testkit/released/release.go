@@ -40,7 +40,8 @@ var (
 	V060 = Release{Version: "0.6.0", Commit: "1f8e0155", LedgerVersion: 9}
 	V070 = Release{Version: "0.7.0", Commit: "e8378a08", LedgerVersion: 10}
 	V080 = Release{Version: "0.8.0", Commit: "8627faba", LedgerVersion: 11}
-	All  = []Release{V010, V020, V030, V040, V050, V060, V070, V080}
+	V090 = Release{Version: "0.9.0", Commit: "2b0db2a2", LedgerVersion: 12}
+	All  = []Release{V010, V020, V030, V040, V050, V060, V070, V080, V090}
 )
 
 // Latest returns the newest release.
