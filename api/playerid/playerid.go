@@ -1,5 +1,5 @@
-// Package playerid recognizes player IDs that a spreadsheet has changed, and limits how many
-// IDs are checked at once.
+// Package playerid recognizes player IDs that a spreadsheet or careless copying has changed, and
+// limits how many IDs are checked at once.
 package playerid
 
 import (
@@ -26,14 +26,14 @@ var (
 	separators   = strings.NewReplacer(".", "", " ", "", "'", "")
 )
 
-// Fold returns an ID without its case, accents and number format.
-func Fold(id string) string {
+// fold returns an ID without its case, accents, invisible characters and number format.
+func fold(id string) string {
 	// This undoes the reading of UTF-8 as Windows-1252.
 	if raw, err := charmap.Windows1252.NewEncoder().String(id); err == nil && utf8.ValidString(raw) {
 		id = raw
 	}
 	id = plainLetters.Replace(strings.Map(func(r rune) rune {
-		if unicode.Is(unicode.Mn, r) {
+		if unicode.In(r, unicode.Mn, unicode.Cf) {
 			return -1
 		}
 		return unicode.ToLower(unicode.ToUpper(r))
@@ -48,10 +48,26 @@ func Fold(id string) string {
 	return id
 }
 
-// Forms returns the results of [Fold] for a true ID and for what a spreadsheet may make of it.
+// Readings returns the forms under which to look for an ID that someone has entered. It resembles
+// a true ID if one of them is among that ID's [Forms]. An ID that is copied from a message often
+// gains or loses the punctuation around it.
+func Readings(id string) []string {
+	folded := fold(id)
+	bare := fold(strings.TrimFunc(folded, isSurrounding))
+	if bare == "" || bare == folded {
+		return []string{folded}
+	}
+	return []string{folded, bare}
+}
+
+func isSurrounding(r rune) bool {
+	return unicode.IsPunct(r) || unicode.IsSpace(r) || strings.ContainsRune("<>`", r)
+}
+
+// Forms returns the [Readings] of a true ID, and what a spreadsheet may make of it.
 func Forms(id string) []string {
-	folded := Fold(id)
-	forms := []string{folded}
+	forms := Readings(id)
+	folded := forms[0]
 	if len(folded) > exactDigits && wholeNumber.MatchString(folded) {
 		// Some spreadsheets drop the further digits, and others round them.
 		zeros := strings.Repeat("0", len(folded)-exactDigits)
@@ -61,7 +77,7 @@ func Forms(id string) []string {
 		}
 	}
 	if ascii := strings.Map(asASCII, id); ascii != id {
-		forms = append(forms, Fold(ascii))
+		forms = append(forms, fold(ascii))
 	}
 	return slices.Compact(forms)
 }

@@ -135,13 +135,24 @@ func (s *Service) completeIndex(ctx context.Context, operator string, index *pla
 	return nil
 }
 
+// resembling returns the claims of the players whose IDs equal or resemble an ID.
+func (index *playerIndex) resembling(listed string) (lookups []wallet.Hash) {
+	for _, reading := range playerid.Readings(listed) {
+		form := maphash.String(index.seed, reading)
+		i, _ := slices.BinarySearchFunc(index.entries, indexEntry{form: form}, byForm)
+		for ; i < len(index.entries) && index.entries[i].form == form; i++ {
+			lookups = append(lookups, index.entries[i].lookup)
+		}
+	}
+	return lookups
+}
+
 func (s *Service) matchPlayer(index *playerIndex, listed string) (*edgereelv1.PlayerMatch, error) {
-	match, form := &edgereelv1.PlayerMatch{}, maphash.String(index.seed, playerid.Fold(listed))
-	i, _ := slices.BinarySearchFunc(index.entries, indexEntry{form: form}, byForm)
-	for ; i < len(index.entries) && index.entries[i].form == form; i++ {
+	match := &edgereelv1.PlayerMatch{}
+	for _, lookup := range index.resembling(listed) {
 		var claim wallet.Claim
 		var exists bool
-		if s.cfg.Group.View(func(sh *wallet.Shard) { claim, exists = sh.ClaimAt(index.entries[i].lookup) }); !exists {
+		if s.cfg.Group.View(func(sh *wallet.Shard) { claim, exists = sh.ClaimAt(lookup) }); !exists {
 			continue
 		}
 		switch player, err := s.claimant(&claim); {

@@ -167,7 +167,11 @@ func (o *orderFlags) submit(ctx context.Context, std *streams, needsWallet bool,
 		return err
 	}
 	defer closeClient(c)
-	res, err := send(c.Operator(file.OperatorToken))
+	as := c.Operator(file.OperatorToken)
+	res, err := send(as)
+	if client.CodeOf(err) == "unknown_player" {
+		suggestPlayers(ctx, std.err, as, o.Player)
+	}
 	if err != nil {
 		return err
 	}
@@ -179,6 +183,9 @@ func (o *orderFlags) submit(ctx context.Context, std *streams, needsWallet bool,
 	}
 	if err == nil && needsWallet && len(report.Wallets) == 0 {
 		return reachedNobody(ctx, std.err, file, c, o.Player, "The block is stored for that id, but has stopped nobody.")
+	}
+	if len(report.Wallets) == 0 {
+		suggestPlayers(ctx, std.err, as, o.Player)
 	}
 	return err
 }

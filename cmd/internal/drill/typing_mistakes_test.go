@@ -59,6 +59,9 @@ func (c *cluster) checkMistypedAmounts(wallet string) {
 func (c *cluster) checkMistypedPlayers(wallet string) {
 	const exclude = "player block --self-exclusion --until forever --person ben --reason r "
 	c.expect(cli.ExitVerdict, `Did you mean "anna"`, exclude+"Anna")
+	c.expect(cli.ExitVerdict, `Did you mean "anna"`, exclude+"anna.")
+	c.expect(0, `Did you mean "anna"`, exclude+"anna, --allow-unknown-player")
+	c.expect(cli.ExitFailed, `Did you mean "anna"`, "player block (anna) --person ben --reason r")
 	c.expect(0, "self-exclusion", "player blocks Anna")
 	c.expect(cli.ExitVerdict, c.file, exclude+"--json "+wallet)
 	// The stored exclusion must not make the mistyped id pass for a known player's.
