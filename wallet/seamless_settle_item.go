@@ -86,4 +86,21 @@ func (o *SettleItem) apply(s *Shard) (*Result, error) {
 	return res, nil
 }
 
+// DecidedSettlement returns the result of an item's first approval if o repeats it, and otherwise
+// nil. Such an operation must not be proposed, because it would replace that approval.
+func (s *Shard) DecidedSettlement(o *SettleItem) *Result {
+	_, _, item, err := s.outboxItem(o.Wallet, o.Item)
+	if err != nil {
+		return nil
+	}
+	counts := item.Approver != "" && item.approvalSeq >= s.byTokenSeq
+	if !counts || item.Approver != o.Approver || item.Settlement != o.Settlement {
+		return nil
+	}
+	return s.repeatResult(savedResult{seq: item.approvalSeq})
+}
+
+// ApprovalSeq returns the journal sequence of the item's first approval, or 0 if it has none.
+func (i *OutboxItem) ApprovalSeq() uint64 { return i.approvalSeq }
+
 func (i *OutboxItem) voidApproval() { i.Approver, i.Settlement, i.approvalSeq = "", 0, 0 }

@@ -161,6 +161,14 @@ func TestSeamless_RestoreHoldsTheOutbox(t *testing.T) {
 	w.must(seamlessProfile(2, "c2"), next)
 	w.refused(wallet.NotApplied, wallet.CodeInvalid, delivery(id, 2, wallet.ItemBet, wallet.BetUncertain))
 	w.must(settleItem(id, itemID(2, wallet.ItemBet), "ann", wallet.SettleCancel))
+	inDoubt := itemID(2, wallet.ItemBet)
+	repeat := w.s.DecidedSettlement(settleItem(id, inDoubt, "ann", wallet.SettleCancel))
+	if repeat == nil || repeat.Seq != w.s.Head().Seq {
+		t.Errorf("a repeated approval gives %+v", repeat)
+	}
+	if res := w.s.DecidedSettlement(settleItem(id, inDoubt, "ann", wallet.SettleRemove)); res != nil {
+		t.Errorf("the first approver cannot choose another settlement: %+v", res)
+	}
 	w.refused(wallet.NotApplied, wallet.CodeResolutionMismatch, settleItem(id, itemID(2, wallet.ItemBet), "bob", wallet.SettleRemove))
 	w.must(settleItem(id, itemID(2, wallet.ItemBet), "bob", wallet.SettleCancel))
 	w.wantOutbox(id, "1 win 500 pending", "2 cancel 100 pending", "3 bet 100 pending")

@@ -18,12 +18,18 @@ func (s *Service) operatorGetWallet(ctx context.Context, call *Call, req *edgere
 		return nil, err
 	}
 	var check *edgereelv1.PlayCheck
+	var debt *edgereelv1.CasinoDebt
 	if req.GetCheckPlay() {
-		check = s.checkPlay(ctx, res.View)
+		box := s.outboxOf(res.View.Wallet)
+		check = s.checkPlay(ctx, res.View, &box)
+		if res.View.Seamless {
+			debt = s.casinoDebt(ctx, &box)
+		}
 	}
 	block, err := s.playerBlock(ctx, res.View)
 	return &edgereelv1.OperatorGetWalletResponse{
 		Wallet: WalletMessage(res.View), Position: s.position(res), Block: block, TokenGeneration: res.View.Tokens, PlayCheck: check,
+		CasinoDebt: debt,
 	}, err
 }
 

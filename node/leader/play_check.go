@@ -27,8 +27,10 @@ const (
 // checkPlay reports what a launch of each of the brand's games would lead to. It proposes nothing,
 // and calls neither a module, the casino nor another shard. The read that returned v has brought
 // the shard's time up to date.
-func (s *Service) checkPlay(ctx context.Context, v *wallet.View) *edgereelv1.PlayCheck {
-	check, unchecked := &edgereelv1.PlayCheck{}, s.uncheckedFor(v)
+func (s *Service) checkPlay(ctx context.Context, v *wallet.View, box *wallet.Outbox) *edgereelv1.PlayCheck {
+	check := &edgereelv1.PlayCheck{}
+	unchecked := s.uncheckedFor(v, box)
+	stuckDebt := s.explainStuckDebt(box)
 	for _, game := range s.gamesOf(v) {
 		var attempts []wallet.Attempt
 		s.cfg.Group.View(func(sh *wallet.Shard) { attempts = sh.Rehearse(v.Wallet, game, s.stakeMultiple) })
@@ -36,6 +38,11 @@ func (s *Service) checkPlay(ctx context.Context, v *wallet.View) *edgereelv1.Pla
 		var lines []*edgereelv1.RoundCheck
 		for _, attempt := range attempts {
 			line := s.checkAttempt(ctx, v, game, &attempt)
+			if stuckDebt != "" && line.GetVerdict() != verdictNo && !attempt.Continues {
+				line.Verdict = verdictNo
+				line.Explanation = stuckDebt
+				line.Refusal = api.DetailOf(APIError(unconfirmedDebt()))
+			}
 			if line.GetVerdict() == verdictYes && !attempt.Continues && len(unchecked) > 0 {
 				line.Verdict, check.Unchecked = verdictUnknown, unchecked
 			}
@@ -66,11 +73,14 @@ func (s *Service) gamesOf(v *wallet.View) (games []string) {
 }
 
 // uncheckedFor lists what can refuse a new round, but is found out only by trying.
-func (s *Service) uncheckedFor(v *wallet.View) (unchecked []string) {
+func (s *Service) uncheckedFor(v *wallet.View, box *wallet.Outbox) (unchecked []string) {
 	if v.Seamless {
 		unchecked = append(unchecked, "The casino was not asked. It may be unreachable, or refuse a bet because of the player's balance, their login or its own rules.")
 	}
-	if box := s.outboxOf(v.Wallet); owesPlayer(&box) {
+	if needsToken(box) {
+		unchecked = append(unchecked,
+			"The casino has refused an earlier win because of the player's token. A new launch sends it again.")
+	} else if owesPlayer(box) {
 		unchecked = append(unchecked, "The casino has not confirmed an earlier win or refund. No bet is placed until it does.")
 	}
 	s.cfg.Group.View(func(sh *wallet.Shard) {

@@ -342,14 +342,7 @@ func TestSender_RefusedWinStopsBetsUntilItIsSettled(t *testing.T) {
 	withCasino(t, func(t *testing.T, c *casinoBench) {
 		p := c.player(t, casinoFundsMinor)
 		step, err := uint64(0), error(nil)
-		c.on(func(w http.ResponseWriter, r *http.Request, transactionType string) bool {
-			body, _ := io.ReadAll(r.Body)
-			r.Body = io.NopCloser(bytes.NewReader(body))
-			if transactionType != pam.TypeDeposit || bytes.Contains(body, []byte(`"cashAmount":0.00`)) {
-				return false
-			}
-			return json.NewEncoder(w).Encode(pam.Response{Status: pam.StatusError, Error: &pam.ErrorDetail{Code: pam.AlreadySettled}}) == nil
-		})
+		c.failWins(pam.AlreadySettled)
 		for err == nil && step < 500 {
 			step++
 			_, err = p.play(p.session, step, "")

@@ -31,6 +31,10 @@ func (s *Service) payDebts(ctx context.Context, p *spin, casino CasinoWallet, pl
 	case needsToken(&box):
 		return refuse(CodeCasinoRefused, "the casino refuses an earlier win even with the player's valid token")
 	}
+	return unconfirmedDebt()
+}
+
+func unconfirmedDebt() error {
 	return refuse(wallet.CodeCasinoUnavailable, "the casino has not yet confirmed an earlier win or refund")
 }
 

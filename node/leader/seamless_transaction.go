@@ -99,9 +99,9 @@ func (c *casinoSearch) delivery(kind wallet.ItemKind) string {
 	c.res.Delivery = string(status)
 	switch item := c.outbox.Find(id); {
 	case status == wallet.ItemRefused:
-		return fmt.Sprintf(" The casino has not acknowledged it: it has refused it with %s, and the outbox keeps it.", item.Refusal)
+		return fmt.Sprintf(" The casino has not acknowledged it: it has refused it with %s, and the outbox keeps it.", item.Refusal) + c.firstApproval(item)
 	case item != nil:
-		return fmt.Sprintf(" The casino has not acknowledged it: the outbox has it with the status %s.", status)
+		return fmt.Sprintf(" The casino has not acknowledged it: the outbox has it with the status %s.", status) + c.firstApproval(item)
 	case status == wallet.ItemSettled:
 		return " The casino did not acknowledge it, and staff have settled it." + c.approvals(id)
 	case status == wallet.ItemEnded:
@@ -112,17 +112,28 @@ func (c *casinoSearch) delivery(kind wallet.ItemKind) string {
 	return " The casino has acknowledged it."
 }
 
-// approvals says who settled an item and why. It leaves out a record that cannot be read.
-func (c *casinoSearch) approvals(id wallet.ItemID) (text string) {
-	settled := c.outbox.Settled[slices.IndexFunc(c.outbox.Settled, func(s wallet.SettledItem) bool { return s.ItemID == id })]
-	for _, seq := range []uint64{settled.FirstSeq, settled.SecondSeq} {
-		op, _ := c.s.decidedOp(c.ctx, seq)
-		r, err := c.read(seq)
-		if approval, ok := op.(*wallet.SettleItem); ok && err == nil {
-			text += fmt.Sprintf(" %s approved that at %s UTC: %q.", approval.Approver, time.UnixMilli(r.TimeMS).UTC().Format(time.DateTime), approval.Reason)
-		}
+// firstApproval says that staff have begun to settle an item, or returns "" if they have not.
+func (c *casinoSearch) firstApproval(item *wallet.OutboxItem) string {
+	if item.Approver == "" {
+		return ""
 	}
-	return text
+	return " It is no longer sent, because staff have begun to settle it." + c.describeApproval(item.ApprovalSeq())
+}
+
+// approvals says who settled an item and why.
+func (c *casinoSearch) approvals(id wallet.ItemID) string {
+	settled := c.outbox.Settled[slices.IndexFunc(c.outbox.Settled, func(s wallet.SettledItem) bool { return s.ItemID == id })]
+	return c.describeApproval(settled.FirstSeq) + c.describeApproval(settled.SecondSeq)
+}
+
+// describeApproval returns "" if the approval's record cannot be read.
+func (c *casinoSearch) describeApproval(seq uint64) string {
+	approval, timeMS := c.approval(seq)
+	if approval == nil {
+		return ""
+	}
+	at := time.UnixMilli(timeMS).UTC().Format(time.DateTime)
+	return fmt.Sprintf(" %s approved that at %s UTC: %q.", approval.Approver, at, approval.Reason)
 }
 
 // unplayed describes a bet that was not played according to the outbox, or to the operation that
@@ -130,7 +141,8 @@ func (c *casinoSearch) approvals(id wallet.ItemID) (text string) {
 func (c *casinoSearch) unplayed(decision wallet.Op) (edgereelv1.TransactionState, string) {
 	switch {
 	case c.waiting(wallet.ItemBet) == wallet.ItemInDoubt:
-		return statePending, "The bet is from before a restore, and the lost history may have played it. Reconcile, and then settle it in the outbox."
+		return statePending, "The bet is from before a restore, and the lost history may have played it. Reconcile, and then settle it in the outbox." +
+			c.firstApproval(c.outbox.Find(wallet.ItemID{Bet: c.item.Bet, Kind: wallet.ItemBet}))
 	case c.waiting(wallet.ItemBet) != "":
 		return statePending, "The bet is being sent. It will be played or cancelled."
 	case c.waiting(wallet.ItemCancel) != "":

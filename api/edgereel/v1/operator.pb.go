@@ -348,7 +348,9 @@ type OperatorGetWalletResponse struct {
 	// number.
 	TokenGeneration uint64 `protobuf:"varint,5,opt,name=token_generation,json=tokenGeneration,proto3" json:"token_generation,omitempty"`
 	// Absent without check_play.
-	PlayCheck     *PlayCheck `protobuf:"bytes,6,opt,name=play_check,json=playCheck,proto3" json:"play_check,omitempty"`
+	PlayCheck *PlayCheck `protobuf:"bytes,6,opt,name=play_check,json=playCheck,proto3" json:"play_check,omitempty"`
+	// Absent without check_play, and if the wallet is not seamless.
+	CasinoDebt    *CasinoDebt `protobuf:"bytes,7,opt,name=casino_debt,json=casinoDebt,proto3" json:"casino_debt,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -421,6 +423,13 @@ func (x *OperatorGetWalletResponse) GetTokenGeneration() uint64 {
 func (x *OperatorGetWalletResponse) GetPlayCheck() *PlayCheck {
 	if x != nil {
 		return x.PlayCheck
+	}
+	return nil
+}
+
+func (x *OperatorGetWalletResponse) GetCasinoDebt() *CasinoDebt {
+	if x != nil {
+		return x.CasinoDebt
 	}
 	return nil
 }
@@ -3506,7 +3515,7 @@ var File_edgereel_v1_operator_proto protoreflect.FileDescriptor
 
 const file_edgereel_v1_operator_proto_rawDesc = "" +
 	"\n" +
-	"\x1aedgereel/v1/operator.proto\x12\vedgereel.v1\x1a\x18edgereel/v1/common.proto\x1a\x19edgereel/v1/jackpot.proto\x1a\x1cedgereel/v1/protection.proto\"h\n" +
+	"\x1aedgereel/v1/operator.proto\x12\vedgereel.v1\x1a\x18edgereel/v1/common.proto\x1a\x19edgereel/v1/jackpot.proto\x1a\x18edgereel/v1/outbox.proto\x1a\x1cedgereel/v1/protection.proto\"h\n" +
 	"\x11OpenWalletRequest\x12\x16\n" +
 	"\x06player\x18\x01 \x01(\tR\x06player\x12\x1a\n" +
 	"\bcurrency\x18\x02 \x01(\tR\bcurrency\x12\x1f\n" +
@@ -3521,7 +3530,7 @@ const file_edgereel_v1_operator_proto_rawDesc = "" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x14\n" +
 	"\x05stale\x18\x02 \x01(\bR\x05stale\x12\x1d\n" +
 	"\n" +
-	"check_play\x18\x03 \x01(\bR\tcheckPlay\"\xa3\x02\n" +
+	"check_play\x18\x03 \x01(\bR\tcheckPlay\"\xdd\x02\n" +
 	"\x19OperatorGetWalletResponse\x12+\n" +
 	"\x06wallet\x18\x01 \x01(\v2\x13.edgereel.v1.WalletR\x06wallet\x121\n" +
 	"\bposition\x18\x02 \x01(\v2\x15.edgereel.v1.PositionR\bposition\x12\x14\n" +
@@ -3529,7 +3538,9 @@ const file_edgereel_v1_operator_proto_rawDesc = "" +
 	"\x05block\x18\x04 \x01(\v2\x18.edgereel.v1.PlayerBlockR\x05block\x12)\n" +
 	"\x10token_generation\x18\x05 \x01(\x04R\x0ftokenGeneration\x125\n" +
 	"\n" +
-	"play_check\x18\x06 \x01(\v2\x16.edgereel.v1.PlayCheckR\tplayCheck\"\x8e\x01\n" +
+	"play_check\x18\x06 \x01(\v2\x16.edgereel.v1.PlayCheckR\tplayCheck\x128\n" +
+	"\vcasino_debt\x18\a \x01(\v2\x17.edgereel.v1.CasinoDebtR\n" +
+	"casinoDebt\"\x8e\x01\n" +
 	"\tPlayCheck\x12\x18\n" +
 	"\averdict\x18\x01 \x01(\tR\averdict\x12\x18\n" +
 	"\asummary\x18\x02 \x01(\tR\asummary\x12/\n" +
@@ -3902,10 +3913,11 @@ var file_edgereel_v1_operator_proto_goTypes = []any{
 	nil,                               // 42: edgereel.v1.StatementLine.LimitsEntry
 	(*Wallet)(nil),                    // 43: edgereel.v1.Wallet
 	(*Position)(nil),                  // 44: edgereel.v1.Position
-	(*ErrorDetail)(nil),               // 45: edgereel.v1.ErrorDetail
-	(*Round)(nil),                     // 46: edgereel.v1.Round
-	(*BlockRecord)(nil),               // 47: edgereel.v1.BlockRecord
-	(*JackpotPrize)(nil),              // 48: edgereel.v1.JackpotPrize
+	(*CasinoDebt)(nil),                // 45: edgereel.v1.CasinoDebt
+	(*ErrorDetail)(nil),               // 46: edgereel.v1.ErrorDetail
+	(*Round)(nil),                     // 47: edgereel.v1.Round
+	(*BlockRecord)(nil),               // 48: edgereel.v1.BlockRecord
+	(*JackpotPrize)(nil),              // 49: edgereel.v1.JackpotPrize
 }
 var file_edgereel_v1_operator_proto_depIdxs = []int32{
 	43, // 0: edgereel.v1.OpenWalletResponse.wallet:type_name -> edgereel.v1.Wallet
@@ -3914,77 +3926,78 @@ var file_edgereel_v1_operator_proto_depIdxs = []int32{
 	44, // 3: edgereel.v1.OperatorGetWalletResponse.position:type_name -> edgereel.v1.Position
 	27, // 4: edgereel.v1.OperatorGetWalletResponse.block:type_name -> edgereel.v1.PlayerBlock
 	6,  // 5: edgereel.v1.OperatorGetWalletResponse.play_check:type_name -> edgereel.v1.PlayCheck
-	7,  // 6: edgereel.v1.PlayCheck.rounds:type_name -> edgereel.v1.RoundCheck
-	45, // 7: edgereel.v1.RoundCheck.refusal:type_name -> edgereel.v1.ErrorDetail
-	44, // 8: edgereel.v1.CashResponse.position:type_name -> edgereel.v1.Position
-	44, // 9: edgereel.v1.SetGameResponse.positions:type_name -> edgereel.v1.Position
-	44, // 10: edgereel.v1.SetOperatorResponse.positions:type_name -> edgereel.v1.Position
-	22, // 11: edgereel.v1.ListOpenRoundsResponse.rounds:type_name -> edgereel.v1.OpenRound
-	44, // 12: edgereel.v1.ListOpenRoundsResponse.positions:type_name -> edgereel.v1.Position
-	46, // 13: edgereel.v1.OpenRound.round:type_name -> edgereel.v1.Round
-	0,  // 14: edgereel.v1.ResolveRoundRequest.resolution:type_name -> edgereel.v1.Resolution
-	44, // 15: edgereel.v1.ResolveRoundResponse.position:type_name -> edgereel.v1.Position
-	44, // 16: edgereel.v1.FreezeRoundResponse.position:type_name -> edgereel.v1.Position
-	32, // 17: edgereel.v1.BlockPlayerResponse.wallets:type_name -> edgereel.v1.BlockedWallet
-	47, // 18: edgereel.v1.BlockPlayerResponse.blocks:type_name -> edgereel.v1.BlockRecord
-	32, // 19: edgereel.v1.UnblockPlayerResponse.wallets:type_name -> edgereel.v1.BlockedWallet
-	47, // 20: edgereel.v1.UnblockPlayerResponse.blocks:type_name -> edgereel.v1.BlockRecord
-	43, // 21: edgereel.v1.BlockedWallet.wallet:type_name -> edgereel.v1.Wallet
-	44, // 22: edgereel.v1.BlockedWallet.position:type_name -> edgereel.v1.Position
-	27, // 23: edgereel.v1.BlockedWallet.block:type_name -> edgereel.v1.PlayerBlock
-	1,  // 24: edgereel.v1.LookUpTransactionResponse.state:type_name -> edgereel.v1.TransactionState
-	37, // 25: edgereel.v1.LookUpTransactionResponse.transaction:type_name -> edgereel.v1.StatementLine
-	37, // 26: edgereel.v1.LookUpTransactionResponse.reversal:type_name -> edgereel.v1.StatementLine
-	44, // 27: edgereel.v1.LookUpTransactionResponse.position:type_name -> edgereel.v1.Position
-	37, // 28: edgereel.v1.GetStatementResponse.lines:type_name -> edgereel.v1.StatementLine
-	44, // 29: edgereel.v1.GetStatementResponse.position:type_name -> edgereel.v1.Position
-	42, // 30: edgereel.v1.StatementLine.limits:type_name -> edgereel.v1.StatementLine.LimitsEntry
-	48, // 31: edgereel.v1.StatementLine.jackpot:type_name -> edgereel.v1.JackpotPrize
-	44, // 32: edgereel.v1.ConfirmClocksResponse.positions:type_name -> edgereel.v1.Position
-	44, // 33: edgereel.v1.RevealSeedsResponse.positions:type_name -> edgereel.v1.Position
-	2,  // 34: edgereel.v1.OperatorService.OpenWallet:input_type -> edgereel.v1.OpenWalletRequest
-	4,  // 35: edgereel.v1.OperatorService.GetWallet:input_type -> edgereel.v1.OperatorGetWalletRequest
-	8,  // 36: edgereel.v1.OperatorService.Deposit:input_type -> edgereel.v1.DepositRequest
-	9,  // 37: edgereel.v1.OperatorService.Withdraw:input_type -> edgereel.v1.WithdrawRequest
-	10, // 38: edgereel.v1.OperatorService.Reverse:input_type -> edgereel.v1.ReverseRequest
-	11, // 39: edgereel.v1.OperatorService.Chargeback:input_type -> edgereel.v1.ChargebackRequest
-	12, // 40: edgereel.v1.OperatorService.Correct:input_type -> edgereel.v1.CorrectRequest
-	14, // 41: edgereel.v1.OperatorService.IssuePlayerToken:input_type -> edgereel.v1.IssuePlayerTokenRequest
-	16, // 42: edgereel.v1.OperatorService.SetGame:input_type -> edgereel.v1.SetGameRequest
-	20, // 43: edgereel.v1.OperatorService.ListOpenRounds:input_type -> edgereel.v1.ListOpenRoundsRequest
-	23, // 44: edgereel.v1.OperatorService.ResolveRound:input_type -> edgereel.v1.ResolveRoundRequest
-	25, // 45: edgereel.v1.OperatorService.FreezeRound:input_type -> edgereel.v1.FreezeRoundRequest
-	18, // 46: edgereel.v1.OperatorService.SetOperator:input_type -> edgereel.v1.SetOperatorRequest
-	33, // 47: edgereel.v1.OperatorService.LookUpTransaction:input_type -> edgereel.v1.LookUpTransactionRequest
-	35, // 48: edgereel.v1.OperatorService.GetStatement:input_type -> edgereel.v1.GetStatementRequest
-	28, // 49: edgereel.v1.OperatorService.BlockPlayer:input_type -> edgereel.v1.BlockPlayerRequest
-	30, // 50: edgereel.v1.OperatorService.UnblockPlayer:input_type -> edgereel.v1.UnblockPlayerRequest
-	38, // 51: edgereel.v1.OperatorService.ConfirmClocks:input_type -> edgereel.v1.ConfirmClocksRequest
-	40, // 52: edgereel.v1.OperatorService.RevealSeeds:input_type -> edgereel.v1.RevealSeedsRequest
-	3,  // 53: edgereel.v1.OperatorService.OpenWallet:output_type -> edgereel.v1.OpenWalletResponse
-	5,  // 54: edgereel.v1.OperatorService.GetWallet:output_type -> edgereel.v1.OperatorGetWalletResponse
-	13, // 55: edgereel.v1.OperatorService.Deposit:output_type -> edgereel.v1.CashResponse
-	13, // 56: edgereel.v1.OperatorService.Withdraw:output_type -> edgereel.v1.CashResponse
-	13, // 57: edgereel.v1.OperatorService.Reverse:output_type -> edgereel.v1.CashResponse
-	13, // 58: edgereel.v1.OperatorService.Chargeback:output_type -> edgereel.v1.CashResponse
-	13, // 59: edgereel.v1.OperatorService.Correct:output_type -> edgereel.v1.CashResponse
-	15, // 60: edgereel.v1.OperatorService.IssuePlayerToken:output_type -> edgereel.v1.IssuePlayerTokenResponse
-	17, // 61: edgereel.v1.OperatorService.SetGame:output_type -> edgereel.v1.SetGameResponse
-	21, // 62: edgereel.v1.OperatorService.ListOpenRounds:output_type -> edgereel.v1.ListOpenRoundsResponse
-	24, // 63: edgereel.v1.OperatorService.ResolveRound:output_type -> edgereel.v1.ResolveRoundResponse
-	26, // 64: edgereel.v1.OperatorService.FreezeRound:output_type -> edgereel.v1.FreezeRoundResponse
-	19, // 65: edgereel.v1.OperatorService.SetOperator:output_type -> edgereel.v1.SetOperatorResponse
-	34, // 66: edgereel.v1.OperatorService.LookUpTransaction:output_type -> edgereel.v1.LookUpTransactionResponse
-	36, // 67: edgereel.v1.OperatorService.GetStatement:output_type -> edgereel.v1.GetStatementResponse
-	29, // 68: edgereel.v1.OperatorService.BlockPlayer:output_type -> edgereel.v1.BlockPlayerResponse
-	31, // 69: edgereel.v1.OperatorService.UnblockPlayer:output_type -> edgereel.v1.UnblockPlayerResponse
-	39, // 70: edgereel.v1.OperatorService.ConfirmClocks:output_type -> edgereel.v1.ConfirmClocksResponse
-	41, // 71: edgereel.v1.OperatorService.RevealSeeds:output_type -> edgereel.v1.RevealSeedsResponse
-	53, // [53:72] is the sub-list for method output_type
-	34, // [34:53] is the sub-list for method input_type
-	34, // [34:34] is the sub-list for extension type_name
-	34, // [34:34] is the sub-list for extension extendee
-	0,  // [0:34] is the sub-list for field type_name
+	45, // 6: edgereel.v1.OperatorGetWalletResponse.casino_debt:type_name -> edgereel.v1.CasinoDebt
+	7,  // 7: edgereel.v1.PlayCheck.rounds:type_name -> edgereel.v1.RoundCheck
+	46, // 8: edgereel.v1.RoundCheck.refusal:type_name -> edgereel.v1.ErrorDetail
+	44, // 9: edgereel.v1.CashResponse.position:type_name -> edgereel.v1.Position
+	44, // 10: edgereel.v1.SetGameResponse.positions:type_name -> edgereel.v1.Position
+	44, // 11: edgereel.v1.SetOperatorResponse.positions:type_name -> edgereel.v1.Position
+	22, // 12: edgereel.v1.ListOpenRoundsResponse.rounds:type_name -> edgereel.v1.OpenRound
+	44, // 13: edgereel.v1.ListOpenRoundsResponse.positions:type_name -> edgereel.v1.Position
+	47, // 14: edgereel.v1.OpenRound.round:type_name -> edgereel.v1.Round
+	0,  // 15: edgereel.v1.ResolveRoundRequest.resolution:type_name -> edgereel.v1.Resolution
+	44, // 16: edgereel.v1.ResolveRoundResponse.position:type_name -> edgereel.v1.Position
+	44, // 17: edgereel.v1.FreezeRoundResponse.position:type_name -> edgereel.v1.Position
+	32, // 18: edgereel.v1.BlockPlayerResponse.wallets:type_name -> edgereel.v1.BlockedWallet
+	48, // 19: edgereel.v1.BlockPlayerResponse.blocks:type_name -> edgereel.v1.BlockRecord
+	32, // 20: edgereel.v1.UnblockPlayerResponse.wallets:type_name -> edgereel.v1.BlockedWallet
+	48, // 21: edgereel.v1.UnblockPlayerResponse.blocks:type_name -> edgereel.v1.BlockRecord
+	43, // 22: edgereel.v1.BlockedWallet.wallet:type_name -> edgereel.v1.Wallet
+	44, // 23: edgereel.v1.BlockedWallet.position:type_name -> edgereel.v1.Position
+	27, // 24: edgereel.v1.BlockedWallet.block:type_name -> edgereel.v1.PlayerBlock
+	1,  // 25: edgereel.v1.LookUpTransactionResponse.state:type_name -> edgereel.v1.TransactionState
+	37, // 26: edgereel.v1.LookUpTransactionResponse.transaction:type_name -> edgereel.v1.StatementLine
+	37, // 27: edgereel.v1.LookUpTransactionResponse.reversal:type_name -> edgereel.v1.StatementLine
+	44, // 28: edgereel.v1.LookUpTransactionResponse.position:type_name -> edgereel.v1.Position
+	37, // 29: edgereel.v1.GetStatementResponse.lines:type_name -> edgereel.v1.StatementLine
+	44, // 30: edgereel.v1.GetStatementResponse.position:type_name -> edgereel.v1.Position
+	42, // 31: edgereel.v1.StatementLine.limits:type_name -> edgereel.v1.StatementLine.LimitsEntry
+	49, // 32: edgereel.v1.StatementLine.jackpot:type_name -> edgereel.v1.JackpotPrize
+	44, // 33: edgereel.v1.ConfirmClocksResponse.positions:type_name -> edgereel.v1.Position
+	44, // 34: edgereel.v1.RevealSeedsResponse.positions:type_name -> edgereel.v1.Position
+	2,  // 35: edgereel.v1.OperatorService.OpenWallet:input_type -> edgereel.v1.OpenWalletRequest
+	4,  // 36: edgereel.v1.OperatorService.GetWallet:input_type -> edgereel.v1.OperatorGetWalletRequest
+	8,  // 37: edgereel.v1.OperatorService.Deposit:input_type -> edgereel.v1.DepositRequest
+	9,  // 38: edgereel.v1.OperatorService.Withdraw:input_type -> edgereel.v1.WithdrawRequest
+	10, // 39: edgereel.v1.OperatorService.Reverse:input_type -> edgereel.v1.ReverseRequest
+	11, // 40: edgereel.v1.OperatorService.Chargeback:input_type -> edgereel.v1.ChargebackRequest
+	12, // 41: edgereel.v1.OperatorService.Correct:input_type -> edgereel.v1.CorrectRequest
+	14, // 42: edgereel.v1.OperatorService.IssuePlayerToken:input_type -> edgereel.v1.IssuePlayerTokenRequest
+	16, // 43: edgereel.v1.OperatorService.SetGame:input_type -> edgereel.v1.SetGameRequest
+	20, // 44: edgereel.v1.OperatorService.ListOpenRounds:input_type -> edgereel.v1.ListOpenRoundsRequest
+	23, // 45: edgereel.v1.OperatorService.ResolveRound:input_type -> edgereel.v1.ResolveRoundRequest
+	25, // 46: edgereel.v1.OperatorService.FreezeRound:input_type -> edgereel.v1.FreezeRoundRequest
+	18, // 47: edgereel.v1.OperatorService.SetOperator:input_type -> edgereel.v1.SetOperatorRequest
+	33, // 48: edgereel.v1.OperatorService.LookUpTransaction:input_type -> edgereel.v1.LookUpTransactionRequest
+	35, // 49: edgereel.v1.OperatorService.GetStatement:input_type -> edgereel.v1.GetStatementRequest
+	28, // 50: edgereel.v1.OperatorService.BlockPlayer:input_type -> edgereel.v1.BlockPlayerRequest
+	30, // 51: edgereel.v1.OperatorService.UnblockPlayer:input_type -> edgereel.v1.UnblockPlayerRequest
+	38, // 52: edgereel.v1.OperatorService.ConfirmClocks:input_type -> edgereel.v1.ConfirmClocksRequest
+	40, // 53: edgereel.v1.OperatorService.RevealSeeds:input_type -> edgereel.v1.RevealSeedsRequest
+	3,  // 54: edgereel.v1.OperatorService.OpenWallet:output_type -> edgereel.v1.OpenWalletResponse
+	5,  // 55: edgereel.v1.OperatorService.GetWallet:output_type -> edgereel.v1.OperatorGetWalletResponse
+	13, // 56: edgereel.v1.OperatorService.Deposit:output_type -> edgereel.v1.CashResponse
+	13, // 57: edgereel.v1.OperatorService.Withdraw:output_type -> edgereel.v1.CashResponse
+	13, // 58: edgereel.v1.OperatorService.Reverse:output_type -> edgereel.v1.CashResponse
+	13, // 59: edgereel.v1.OperatorService.Chargeback:output_type -> edgereel.v1.CashResponse
+	13, // 60: edgereel.v1.OperatorService.Correct:output_type -> edgereel.v1.CashResponse
+	15, // 61: edgereel.v1.OperatorService.IssuePlayerToken:output_type -> edgereel.v1.IssuePlayerTokenResponse
+	17, // 62: edgereel.v1.OperatorService.SetGame:output_type -> edgereel.v1.SetGameResponse
+	21, // 63: edgereel.v1.OperatorService.ListOpenRounds:output_type -> edgereel.v1.ListOpenRoundsResponse
+	24, // 64: edgereel.v1.OperatorService.ResolveRound:output_type -> edgereel.v1.ResolveRoundResponse
+	26, // 65: edgereel.v1.OperatorService.FreezeRound:output_type -> edgereel.v1.FreezeRoundResponse
+	19, // 66: edgereel.v1.OperatorService.SetOperator:output_type -> edgereel.v1.SetOperatorResponse
+	34, // 67: edgereel.v1.OperatorService.LookUpTransaction:output_type -> edgereel.v1.LookUpTransactionResponse
+	36, // 68: edgereel.v1.OperatorService.GetStatement:output_type -> edgereel.v1.GetStatementResponse
+	29, // 69: edgereel.v1.OperatorService.BlockPlayer:output_type -> edgereel.v1.BlockPlayerResponse
+	31, // 70: edgereel.v1.OperatorService.UnblockPlayer:output_type -> edgereel.v1.UnblockPlayerResponse
+	39, // 71: edgereel.v1.OperatorService.ConfirmClocks:output_type -> edgereel.v1.ConfirmClocksResponse
+	41, // 72: edgereel.v1.OperatorService.RevealSeeds:output_type -> edgereel.v1.RevealSeedsResponse
+	54, // [54:73] is the sub-list for method output_type
+	35, // [35:54] is the sub-list for method input_type
+	35, // [35:35] is the sub-list for extension type_name
+	35, // [35:35] is the sub-list for extension extendee
+	0,  // [0:35] is the sub-list for field type_name
 }
 
 func init() { file_edgereel_v1_operator_proto_init() }
@@ -3994,6 +4007,7 @@ func file_edgereel_v1_operator_proto_init() {
 	}
 	file_edgereel_v1_common_proto_init()
 	file_edgereel_v1_jackpot_proto_init()
+	file_edgereel_v1_outbox_proto_init()
 	file_edgereel_v1_protection_proto_init()
 	file_edgereel_v1_operator_proto_msgTypes[11].OneofWrappers = []any{}
 	file_edgereel_v1_operator_proto_msgTypes[16].OneofWrappers = []any{}

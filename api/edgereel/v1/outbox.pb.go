@@ -342,9 +342,12 @@ type OutboxItem struct {
 	// it is empty after a failover until the next attempt.
 	LastError string `protobuf:"bytes,16,opt,name=last_error,json=lastError,proto3" json:"last_error,omitempty"`
 	// It is part of a win's amount_minor.
-	Jackpot       *JackpotPrize `protobuf:"bytes,17,opt,name=jackpot,proto3" json:"jackpot,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Jackpot *JackpotPrize `protobuf:"bytes,17,opt,name=jackpot,proto3" json:"jackpot,omitempty"`
+	// The reason and the time of the first approval. They are unset if its record cannot be read.
+	ApprovalReason string `protobuf:"bytes,18,opt,name=approval_reason,json=approvalReason,proto3" json:"approval_reason,omitempty"`
+	ApprovedAtMs   int64  `protobuf:"varint,19,opt,name=approved_at_ms,json=approvedAtMs,proto3" json:"approved_at_ms,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *OutboxItem) Reset() {
@@ -496,6 +499,85 @@ func (x *OutboxItem) GetJackpot() *JackpotPrize {
 	return nil
 }
 
+func (x *OutboxItem) GetApprovalReason() string {
+	if x != nil {
+		return x.ApprovalReason
+	}
+	return ""
+}
+
+func (x *OutboxItem) GetApprovedAtMs() int64 {
+	if x != nil {
+		return x.ApprovedAtMs
+	}
+	return 0
+}
+
+// CasinoDebt is the money that a seamless casino owes one of its players.
+type CasinoDebt struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The wins that the casino has not acknowledged.
+	WinsMinor int64 `protobuf:"varint,1,opt,name=wins_minor,json=winsMinor,proto3" json:"wins_minor,omitempty"`
+	// The stakes of cancelled bets whose refund it has not acknowledged. A bet that timed out counts,
+	// because the casino may have booked it. One that the casino refused or has not seen does not.
+	StakesMinor int64 `protobuf:"varint,2,opt,name=stakes_minor,json=stakesMinor,proto3" json:"stakes_minor,omitempty"`
+	// The items that make up both sums, oldest first.
+	Items         []*OutboxItem `protobuf:"bytes,3,rep,name=items,proto3" json:"items,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CasinoDebt) Reset() {
+	*x = CasinoDebt{}
+	mi := &file_edgereel_v1_outbox_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CasinoDebt) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CasinoDebt) ProtoMessage() {}
+
+func (x *CasinoDebt) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_outbox_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CasinoDebt.ProtoReflect.Descriptor instead.
+func (*CasinoDebt) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_outbox_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *CasinoDebt) GetWinsMinor() int64 {
+	if x != nil {
+		return x.WinsMinor
+	}
+	return 0
+}
+
+func (x *CasinoDebt) GetStakesMinor() int64 {
+	if x != nil {
+		return x.StakesMinor
+	}
+	return 0
+}
+
+func (x *CasinoDebt) GetItems() []*OutboxItem {
+	if x != nil {
+		return x.Items
+	}
+	return nil
+}
+
 type OutboxTotal struct {
 	state             protoimpl.MessageState `protogen:"open.v1"`
 	Operator          string                 `protobuf:"bytes,1,opt,name=operator,proto3" json:"operator,omitempty"`
@@ -512,7 +594,7 @@ type OutboxTotal struct {
 
 func (x *OutboxTotal) Reset() {
 	*x = OutboxTotal{}
-	mi := &file_edgereel_v1_outbox_proto_msgTypes[6]
+	mi := &file_edgereel_v1_outbox_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -524,7 +606,7 @@ func (x *OutboxTotal) String() string {
 func (*OutboxTotal) ProtoMessage() {}
 
 func (x *OutboxTotal) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_outbox_proto_msgTypes[6]
+	mi := &file_edgereel_v1_outbox_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -537,7 +619,7 @@ func (x *OutboxTotal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutboxTotal.ProtoReflect.Descriptor instead.
 func (*OutboxTotal) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_outbox_proto_rawDescGZIP(), []int{6}
+	return file_edgereel_v1_outbox_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *OutboxTotal) GetOperator() string {
@@ -612,7 +694,7 @@ type SettleOutboxItemRequest struct {
 
 func (x *SettleOutboxItemRequest) Reset() {
 	*x = SettleOutboxItemRequest{}
-	mi := &file_edgereel_v1_outbox_proto_msgTypes[7]
+	mi := &file_edgereel_v1_outbox_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -624,7 +706,7 @@ func (x *SettleOutboxItemRequest) String() string {
 func (*SettleOutboxItemRequest) ProtoMessage() {}
 
 func (x *SettleOutboxItemRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_outbox_proto_msgTypes[7]
+	mi := &file_edgereel_v1_outbox_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -637,7 +719,7 @@ func (x *SettleOutboxItemRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleOutboxItemRequest.ProtoReflect.Descriptor instead.
 func (*SettleOutboxItemRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_outbox_proto_rawDescGZIP(), []int{7}
+	return file_edgereel_v1_outbox_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *SettleOutboxItemRequest) GetWallet() string {
@@ -678,15 +760,19 @@ func (x *SettleOutboxItemRequest) GetReason() string {
 type SettleOutboxItemResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// False after the first approval.
-	Settled       bool      `protobuf:"varint,1,opt,name=settled,proto3" json:"settled,omitempty"`
-	Position      *Position `protobuf:"bytes,2,opt,name=position,proto3" json:"position,omitempty"`
+	Settled  bool      `protobuf:"varint,1,opt,name=settled,proto3" json:"settled,omitempty"`
+	Position *Position `protobuf:"bytes,2,opt,name=position,proto3" json:"position,omitempty"`
+	// Set if this approver had already approved this settlement. That approval stays as it was.
+	Repeat bool `protobuf:"varint,3,opt,name=repeat,proto3" json:"repeat,omitempty"`
+	// The item with its first approval, if the call was a repeat and the item still waits.
+	Item          *OutboxItem `protobuf:"bytes,4,opt,name=item,proto3" json:"item,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SettleOutboxItemResponse) Reset() {
 	*x = SettleOutboxItemResponse{}
-	mi := &file_edgereel_v1_outbox_proto_msgTypes[8]
+	mi := &file_edgereel_v1_outbox_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -698,7 +784,7 @@ func (x *SettleOutboxItemResponse) String() string {
 func (*SettleOutboxItemResponse) ProtoMessage() {}
 
 func (x *SettleOutboxItemResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_outbox_proto_msgTypes[8]
+	mi := &file_edgereel_v1_outbox_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -711,7 +797,7 @@ func (x *SettleOutboxItemResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleOutboxItemResponse.ProtoReflect.Descriptor instead.
 func (*SettleOutboxItemResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_outbox_proto_rawDescGZIP(), []int{8}
+	return file_edgereel_v1_outbox_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *SettleOutboxItemResponse) GetSettled() bool {
@@ -724,6 +810,20 @@ func (x *SettleOutboxItemResponse) GetSettled() bool {
 func (x *SettleOutboxItemResponse) GetPosition() *Position {
 	if x != nil {
 		return x.Position
+	}
+	return nil
+}
+
+func (x *SettleOutboxItemResponse) GetRepeat() bool {
+	if x != nil {
+		return x.Repeat
+	}
+	return false
+}
+
+func (x *SettleOutboxItemResponse) GetItem() *OutboxItem {
+	if x != nil {
+		return x.Item
 	}
 	return nil
 }
@@ -751,7 +851,7 @@ const file_edgereel_v1_outbox_proto_rawDesc = "" +
 	"\x05items\x18\x01 \x03(\v2\x17.edgereel.v1.OutboxItemR\x05items\x120\n" +
 	"\x06totals\x18\x02 \x03(\v2\x18.edgereel.v1.OutboxTotalR\x06totals\x12\x1f\n" +
 	"\vnext_cursor\x18\x03 \x01(\tR\n" +
-	"nextCursor\"\x89\x04\n" +
+	"nextCursor\"\xd8\x04\n" +
 	"\n" +
 	"OutboxItem\x12%\n" +
 	"\x0etransaction_id\x18\x01 \x01(\tR\rtransactionId\x12!\n" +
@@ -774,7 +874,15 @@ const file_edgereel_v1_outbox_proto_rawDesc = "" +
 	"settlement\x12\x1d\n" +
 	"\n" +
 	"last_error\x18\x10 \x01(\tR\tlastError\x123\n" +
-	"\ajackpot\x18\x11 \x01(\v2\x19.edgereel.v1.JackpotPrizeR\ajackpot\"\xf7\x01\n" +
+	"\ajackpot\x18\x11 \x01(\v2\x19.edgereel.v1.JackpotPrizeR\ajackpot\x12'\n" +
+	"\x0fapproval_reason\x18\x12 \x01(\tR\x0eapprovalReason\x12$\n" +
+	"\x0eapproved_at_ms\x18\x13 \x01(\x03R\fapprovedAtMs\"}\n" +
+	"\n" +
+	"CasinoDebt\x12\x1d\n" +
+	"\n" +
+	"wins_minor\x18\x01 \x01(\x03R\twinsMinor\x12!\n" +
+	"\fstakes_minor\x18\x02 \x01(\x03R\vstakesMinor\x12-\n" +
+	"\x05items\x18\x03 \x03(\v2\x17.edgereel.v1.OutboxItemR\x05items\"\xf7\x01\n" +
 	"\vOutboxTotal\x12\x1a\n" +
 	"\boperator\x18\x01 \x01(\tR\boperator\x12\x1a\n" +
 	"\bcurrency\x18\x02 \x01(\tR\bcurrency\x12\x1a\n" +
@@ -791,10 +899,12 @@ const file_edgereel_v1_outbox_proto_rawDesc = "" +
 	"settlement\x18\x03 \x01(\tR\n" +
 	"settlement\x12\x1a\n" +
 	"\bapprover\x18\x04 \x01(\tR\bapprover\x12\x16\n" +
-	"\x06reason\x18\x05 \x01(\tR\x06reason\"g\n" +
+	"\x06reason\x18\x05 \x01(\tR\x06reason\"\xac\x01\n" +
 	"\x18SettleOutboxItemResponse\x12\x18\n" +
 	"\asettled\x18\x01 \x01(\bR\asettled\x121\n" +
-	"\bposition\x18\x02 \x01(\v2\x15.edgereel.v1.PositionR\bposition2\x94\x02\n" +
+	"\bposition\x18\x02 \x01(\v2\x15.edgereel.v1.PositionR\bposition\x12\x16\n" +
+	"\x06repeat\x18\x03 \x01(\bR\x06repeat\x12+\n" +
+	"\x04item\x18\x04 \x01(\v2\x17.edgereel.v1.OutboxItemR\x04item2\x94\x02\n" +
 	"\rOutboxService\x12M\n" +
 	"\n" +
 	"ListOutbox\x12\x1e.edgereel.v1.ListOutboxRequest\x1a\x1f.edgereel.v1.ListOutboxResponse\x12_\n" +
@@ -813,7 +923,7 @@ func file_edgereel_v1_outbox_proto_rawDescGZIP() []byte {
 	return file_edgereel_v1_outbox_proto_rawDescData
 }
 
-var file_edgereel_v1_outbox_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
+var file_edgereel_v1_outbox_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
 var file_edgereel_v1_outbox_proto_goTypes = []any{
 	(*CheckPlayersRequest)(nil),      // 0: edgereel.v1.CheckPlayersRequest
 	(*WalletOfPlayer)(nil),           // 1: edgereel.v1.WalletOfPlayer
@@ -821,29 +931,32 @@ var file_edgereel_v1_outbox_proto_goTypes = []any{
 	(*ListOutboxRequest)(nil),        // 3: edgereel.v1.ListOutboxRequest
 	(*ListOutboxResponse)(nil),       // 4: edgereel.v1.ListOutboxResponse
 	(*OutboxItem)(nil),               // 5: edgereel.v1.OutboxItem
-	(*OutboxTotal)(nil),              // 6: edgereel.v1.OutboxTotal
-	(*SettleOutboxItemRequest)(nil),  // 7: edgereel.v1.SettleOutboxItemRequest
-	(*SettleOutboxItemResponse)(nil), // 8: edgereel.v1.SettleOutboxItemResponse
-	(*JackpotPrize)(nil),             // 9: edgereel.v1.JackpotPrize
-	(*Position)(nil),                 // 10: edgereel.v1.Position
+	(*CasinoDebt)(nil),               // 6: edgereel.v1.CasinoDebt
+	(*OutboxTotal)(nil),              // 7: edgereel.v1.OutboxTotal
+	(*SettleOutboxItemRequest)(nil),  // 8: edgereel.v1.SettleOutboxItemRequest
+	(*SettleOutboxItemResponse)(nil), // 9: edgereel.v1.SettleOutboxItemResponse
+	(*JackpotPrize)(nil),             // 10: edgereel.v1.JackpotPrize
+	(*Position)(nil),                 // 11: edgereel.v1.Position
 }
 var file_edgereel_v1_outbox_proto_depIdxs = []int32{
 	1,  // 0: edgereel.v1.CheckPlayersRequest.wallets:type_name -> edgereel.v1.WalletOfPlayer
 	5,  // 1: edgereel.v1.ListOutboxResponse.items:type_name -> edgereel.v1.OutboxItem
-	6,  // 2: edgereel.v1.ListOutboxResponse.totals:type_name -> edgereel.v1.OutboxTotal
-	9,  // 3: edgereel.v1.OutboxItem.jackpot:type_name -> edgereel.v1.JackpotPrize
-	10, // 4: edgereel.v1.SettleOutboxItemResponse.position:type_name -> edgereel.v1.Position
-	3,  // 5: edgereel.v1.OutboxService.ListOutbox:input_type -> edgereel.v1.ListOutboxRequest
-	7,  // 6: edgereel.v1.OutboxService.SettleOutboxItem:input_type -> edgereel.v1.SettleOutboxItemRequest
-	0,  // 7: edgereel.v1.OutboxService.CheckPlayers:input_type -> edgereel.v1.CheckPlayersRequest
-	4,  // 8: edgereel.v1.OutboxService.ListOutbox:output_type -> edgereel.v1.ListOutboxResponse
-	8,  // 9: edgereel.v1.OutboxService.SettleOutboxItem:output_type -> edgereel.v1.SettleOutboxItemResponse
-	2,  // 10: edgereel.v1.OutboxService.CheckPlayers:output_type -> edgereel.v1.CheckPlayersResponse
-	8,  // [8:11] is the sub-list for method output_type
-	5,  // [5:8] is the sub-list for method input_type
-	5,  // [5:5] is the sub-list for extension type_name
-	5,  // [5:5] is the sub-list for extension extendee
-	0,  // [0:5] is the sub-list for field type_name
+	7,  // 2: edgereel.v1.ListOutboxResponse.totals:type_name -> edgereel.v1.OutboxTotal
+	10, // 3: edgereel.v1.OutboxItem.jackpot:type_name -> edgereel.v1.JackpotPrize
+	5,  // 4: edgereel.v1.CasinoDebt.items:type_name -> edgereel.v1.OutboxItem
+	11, // 5: edgereel.v1.SettleOutboxItemResponse.position:type_name -> edgereel.v1.Position
+	5,  // 6: edgereel.v1.SettleOutboxItemResponse.item:type_name -> edgereel.v1.OutboxItem
+	3,  // 7: edgereel.v1.OutboxService.ListOutbox:input_type -> edgereel.v1.ListOutboxRequest
+	8,  // 8: edgereel.v1.OutboxService.SettleOutboxItem:input_type -> edgereel.v1.SettleOutboxItemRequest
+	0,  // 9: edgereel.v1.OutboxService.CheckPlayers:input_type -> edgereel.v1.CheckPlayersRequest
+	4,  // 10: edgereel.v1.OutboxService.ListOutbox:output_type -> edgereel.v1.ListOutboxResponse
+	9,  // 11: edgereel.v1.OutboxService.SettleOutboxItem:output_type -> edgereel.v1.SettleOutboxItemResponse
+	2,  // 12: edgereel.v1.OutboxService.CheckPlayers:output_type -> edgereel.v1.CheckPlayersResponse
+	10, // [10:13] is the sub-list for method output_type
+	7,  // [7:10] is the sub-list for method input_type
+	7,  // [7:7] is the sub-list for extension type_name
+	7,  // [7:7] is the sub-list for extension extendee
+	0,  // [0:7] is the sub-list for field type_name
 }
 
 func init() { file_edgereel_v1_outbox_proto_init() }
@@ -859,7 +972,7 @@ func file_edgereel_v1_outbox_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edgereel_v1_outbox_proto_rawDesc), len(file_edgereel_v1_outbox_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   9,
+			NumMessages:   10,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -367,7 +367,8 @@ func (x *MatchPlayersResponse) GetMatches() []*PlayerMatch {
 type PlayerMatch struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	HasWallet bool                   `protobuf:"varint,1,opt,name=has_wallet,json=hasWallet,proto3" json:"has_wallet,omitempty"`
-	// Up to 4 other IDs with a wallet that differ only in case, accents or the form of a number.
+	// Up to 4 other IDs with a wallet that differ only in case, accents, the form of a number, or
+	// punctuation at either end.
 	Similar       []string `protobuf:"bytes,2,rep,name=similar,proto3" json:"similar,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -49,6 +49,9 @@ type outboxItemReport struct {
 	Approver    string `json:"approver"`   // the first approver of a settlement; empty if there is none
 	Settlement  string `json:"settlement"` // remove or cancel, if there is an approver
 	LastError   string `json:"last_error"` // why the last attempt failed, with the casino's message; empty until the current leader has made one
+
+	ApprovalReason string `json:"approval_reason"` // the first approver's reason
+	ApprovedAtMS   int64  `json:"approved_at_ms"`  // the time of that approval; 0 if there is none or it cannot be read
 }
 
 type outboxTotalReport struct {
@@ -136,15 +139,45 @@ func outboxItems(ctx context.Context, as *client.Operator, operator string) iter
 	}
 }
 
-func newOutboxReport(page *edgereelv1.ListOutboxResponse) *outboxReport {
-	report := &outboxReport{Schema: 1, Items: []outboxItemReport{}, Totals: []outboxTotalReport{}, NextCursor: page.GetNextCursor()}
-	for _, i := range page.GetItems() {
-		report.Items = append(report.Items, outboxItemReport{
-			Transaction: i.GetTransactionId(), CasinoRound: i.GetCasinoRound(), Kind: i.GetKind(), Status: i.GetStatus(), Operator: i.GetOperator(),
-			Wallet: i.GetWallet(), Game: i.GetGame(), Round: i.GetRound(), Currency: i.GetCurrency(), Exponent: i.GetExponent(), AmountMinor: i.GetAmountMinor(),
-			CreatedAtMS: i.GetCreatedAtMs(), Refusal: i.GetRefusal(), Approver: i.GetApprover(), Settlement: i.GetSettlement(), LastError: i.GetLastError(),
+func newOutboxItemReports(items []*edgereelv1.OutboxItem) []outboxItemReport {
+	reports := []outboxItemReport{}
+	for _, i := range items {
+		reports = append(reports, outboxItemReport{
+			Transaction: i.GetTransactionId(), CasinoRound: i.GetCasinoRound(), Kind: i.GetKind(), Status: i.GetStatus(),
+			Operator: i.GetOperator(), Wallet: i.GetWallet(), Game: i.GetGame(), Round: i.GetRound(),
+			Currency: i.GetCurrency(), Exponent: i.GetExponent(), AmountMinor: i.GetAmountMinor(),
+			CreatedAtMS: i.GetCreatedAtMs(), Refusal: i.GetRefusal(), LastError: i.GetLastError(),
+			Approver: i.GetApprover(), Settlement: i.GetSettlement(),
+			ApprovalReason: i.GetApprovalReason(), ApprovedAtMS: i.GetApprovedAtMs(),
 		})
 	}
+	return reports
+}
+
+func (i *outboxItemReport) describeStatus() string {
+	status := i.Status
+	if i.Refusal != "" {
+		status += " with " + printable(i.Refusal)
+	}
+	if i.LastError != "" {
+		status += " (" + printable(strings.ReplaceAll(i.LastError, `"`, "'")) + ")"
+	}
+	if i.Approver != "" {
+		status += fmt.Sprintf(", no longer sent: %s requested by %q", i.Settlement, i.Approver)
+	}
+	return status + describeApproval(i.ApprovedAtMS, i.ApprovalReason)
+}
+
+// describeApproval says when and why a settlement was approved, or returns "" if that is not known.
+func describeApproval(timeMS int64, reason string) string {
+	if timeMS == 0 {
+		return ""
+	}
+	return fmt.Sprintf(" at %s (UTC) with the reason %q", clockTime(timeMS), reason)
+}
+
+func newOutboxReport(page *edgereelv1.ListOutboxResponse) *outboxReport {
+	report := &outboxReport{Schema: 1, Items: newOutboxItemReports(page.GetItems()), Totals: []outboxTotalReport{}, NextCursor: page.GetNextCursor()}
 	for _, t := range page.GetTotals() {
 		report.Totals = append(report.Totals, outboxTotalReport{
 			Operator: t.GetOperator(), Currency: t.GetCurrency(), Exponent: t.GetExponent(), Kind: t.GetKind(), Status: t.GetStatus(),
@@ -166,17 +199,7 @@ func (r *outboxReport) print(out io.Writer) error {
 		fmt.Fprintln(table, "CREATED (UTC)\tOPERATOR\tTRANSACTION\tWALLET\tAMOUNT\tSTATUS")
 	}
 	for _, i := range r.Items {
-		status := i.Status
-		if i.Refusal != "" {
-			status += " with " + printable(i.Refusal)
-		}
-		if i.Approver != "" {
-			status += fmt.Sprintf(", %s requested by %q", i.Settlement, i.Approver)
-		}
-		if i.LastError != "" {
-			status += " (" + printable(strings.ReplaceAll(i.LastError, `"`, "'")) + ")"
-		}
-		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\t%s\n", clockTime(i.CreatedAtMS), i.Operator, i.Transaction, i.Wallet, amount(i.AmountMinor, i.Exponent, i.Currency), status)
+		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\t%s\n", clockTime(i.CreatedAtMS), i.Operator, i.Transaction, i.Wallet, amount(i.AmountMinor, i.Exponent, i.Currency), i.describeStatus())
 	}
 	if r.NextCursor != "" {
 		fmt.Fprintf(table, "For the next page, add --cursor %s\n", r.NextCursor)

@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"fmt"
+	"io"
 	"strings"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
@@ -29,12 +30,14 @@ type settleReport struct {
 	Settled     bool   `json:"settled"` // false while the item waits for a second approver
 	Shard       uint32 `json:"shard"`
 	ShardSeq    uint64 `json:"shard_seq"` // the approval's position in the ledger
+	Repeat      bool   `json:"repeat"`    // true if this approver's earlier approval stays, with its reason and time
 }
 
 func (*operatorSettle) Help() string {
 	return `Ends an item that the casino has refused, that has been pending for an hour, or that is
 from before a restore. Two of the operator's approvers must request the same settlement.
-After the first request, the item is no longer sent.
+After the first request, the item is no longer sent. If its approver repeats that request,
+nothing changes.
 
 Removing a win or a cancellation pays nothing, so the casino must correct the player's
 balance itself. Give the first approval before it does, or a retry could pay the player
@@ -74,14 +77,25 @@ func (o *operatorSettle) Run(ctx context.Context, std *streams) error {
 		return err
 	}
 	report.Settled, report.Shard, report.ShardSeq = res.GetSettled(), res.GetPosition().GetShard(), res.GetPosition().GetShardSeq()
+	report.Repeat = res.GetRepeat()
 	if o.JSON {
 		return printJSON(std.out, report)
 	}
+	return report.print(std.out, res.GetItem())
+}
+
+// print takes the item that the response to a repeat has.
+func (r *settleReport) print(out io.Writer, item *edgereelv1.OutboxItem) error {
 	state := "waits for a second approver to request the same settlement"
-	if report.Settled {
+	if r.Settled {
 		state = "is settled"
 	}
-	_, err = fmt.Fprintf(std.out, "%s asked for %s: %s %s (shard %d, sequence %d)\n", printable(report.Person), o.As, report.Transaction, state, report.Shard, report.ShardSeq)
+	asked := "asked for " + r.As
+	if r.Repeat {
+		asked = "had already " + asked + describeApproval(item.GetApprovedAtMs(), item.GetApprovalReason())
+	}
+	_, err := fmt.Fprintf(out, "%s %s: %s %s (shard %d, sequence %d)\n",
+		printable(r.Person), asked, r.Transaction, state, r.Shard, r.ShardSeq)
 	return err
 }
 

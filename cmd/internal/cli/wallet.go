@@ -75,6 +75,8 @@ type walletReport struct {
 	Seamless bool `json:"seamless,omitempty"` // true if the casino keeps the balance, so that balance_minor is 0
 
 	Play *playCheckReport `json:"play,omitempty"` // whether the player can play; absent with --stale
+
+	CasinoDebt *casinoDebtReport `json:"casino_debt,omitempty"` // what a seamless casino owes; absent with --stale
 }
 
 type sessionReport struct {
@@ -147,7 +149,7 @@ func newWalletReport(found *edgereelv1.OperatorGetWalletResponse) walletReport {
 		Schema: 1, Wallet: w.GetWallet(), Currency: w.GetCurrency(), Exponent: w.GetExponent(), BalanceMinor: w.GetBalanceMinor(), ReservedMinor: w.GetReservedMinor(),
 		HeldMinor: w.GetHeldMinor(), DebtMinor: w.GetDebtMinor(), WalletSeq: w.GetWalletSeq(), Shard: p.GetShard(), Epoch: p.GetEpoch(), ShardSeq: p.GetShardSeq(),
 		ShardHash: p.GetShardHash(), Node: p.GetNode(), Stale: found.GetStale(), Sessions: []sessionReport{}, Blocked: newBlockReport(found.GetBlock()),
-		CarryFraction: w.GetCarryFraction(), Seamless: w.GetSeamless(),
+		CarryFraction: w.GetCarryFraction(), Seamless: w.GetSeamless(), CasinoDebt: newCasinoDebtReport(found.GetCasinoDebt()),
 	}
 	for _, s := range w.GetSessions() {
 		session := sessionReport{
@@ -172,6 +174,9 @@ func (r *walletReport) print(out io.Writer) error {
 		fmt.Fprintln(table, "balance\tkept by the casino (seamless wallet)")
 	} else {
 		fmt.Fprintf(table, "balance\t%s\n", amount(r.BalanceMinor, r.Exponent, r.Currency))
+	}
+	if r.CasinoDebt != nil {
+		r.CasinoDebt.addRows(table, r.Exponent, r.Currency)
 	}
 	fmt.Fprintf(table, "held\t%s\n", amount(r.HeldMinor, r.Exponent, r.Currency))
 	if r.CarryFraction != 0 {

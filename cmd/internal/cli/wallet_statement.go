@@ -100,6 +100,8 @@ type operationReport struct {
 
 	CasinoRound        string `json:"casino_round,omitempty"`         // the id by which the casino knows a seamless wallet's round
 	CasinoBalanceMinor int64  `json:"casino_balance_minor,omitempty"` // the casino's balance that the player was shown
+
+	Delivery string `json:"delivery,omitempty"` // of a win or refund: acknowledged, settled, ended or an outbox status
 }
 
 func newOperationReport(l *edgereelv1.StatementLine) *operationReport {
@@ -115,6 +117,7 @@ func newOperationReport(l *edgereelv1.StatementLine) *operationReport {
 		Round: l.GetRound(), Step: l.GetStep(), Reason: l.GetReason(), Person: l.GetPerson(), ShardSeq: l.GetShardSeq(), ShardHash: l.GetShardHash(),
 		Actor: l.GetActor(), PersonVerified: l.GetPersonVerified(), Resolution: l.GetResolution(),
 		CasinoRound: l.GetCasinoRound(), CasinoBalanceMinor: l.GetCasinoBalanceMinor(), Jackpot: newRoundPrize(l.GetJackpot()),
+		Delivery: l.GetDelivery(),
 	}
 }
 
@@ -256,6 +259,7 @@ func (o *operationReport) details() string {
 		{"", o.Game},
 		{"round ", o.Round},
 		{"casino round ", o.CasinoRound},
+		{"", describeDelivery(o.Delivery)},
 		{"free rounds ", o.GrantID},
 		{"", o.Resolution},
 		{"by ", o.Person},

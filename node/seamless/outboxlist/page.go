@@ -65,18 +65,23 @@ func NewPage(req *edgereelv1.ListOutboxRequest) (*Page, error) {
 func (p *Page) AddOutbox(box *wallet.Outbox) {
 	p.totals.AddOutbox(box)
 	for i := range box.Items {
-		item := &box.Items[i]
-		m := &edgereelv1.OutboxItem{
-			TransactionId: item.String(), CasinoRound: item.Bet.String(), Kind: item.Kind.String(), Status: string(box.Status(item)),
-			Operator: box.Operator, Wallet: box.Wallet.String(), Game: item.Game, Currency: box.Currency.Code, Exponent: uint32(box.Currency.Exponent),
-			AmountMinor: item.AmountMinor, CreatedAtMs: item.TimeMS, Refusal: item.Refusal, Approver: item.Approver, Settlement: settlements[item.Settlement],
-			Jackpot: jackpot.PrizeMessage(item.Jackpot),
-		}
-		if item.Round != 0 {
-			m.Round = wallet.Ref{Wallet: box.Wallet, Number: item.Round}.String()
-		}
-		p.add(m)
+		p.add(Item(box, &box.Items[i]))
 	}
+}
+
+// Item converts one of an outbox's items to its API message.
+func Item(box *wallet.Outbox, item *wallet.OutboxItem) *edgereelv1.OutboxItem {
+	m := &edgereelv1.OutboxItem{
+		TransactionId: item.String(), CasinoRound: item.Bet.String(), Kind: item.Kind.String(),
+		Status: string(box.Status(item)), Operator: box.Operator, Wallet: box.Wallet.String(), Game: item.Game,
+		Currency: box.Currency.Code, Exponent: uint32(box.Currency.Exponent), AmountMinor: item.AmountMinor,
+		CreatedAtMs: item.TimeMS, Refusal: item.Refusal, Approver: item.Approver,
+		Settlement: settlements[item.Settlement], Jackpot: jackpot.PrizeMessage(item.Jackpot),
+	}
+	if item.Round != 0 {
+		m.Round = wallet.Ref{Wallet: box.Wallet, Number: item.Round}.String()
+	}
+	return m
 }
 
 // Merge adds one shard's response to the same request, and takes ownership of it.

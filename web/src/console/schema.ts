@@ -33,7 +33,9 @@ export interface BlockTerm { selfExclusion: boolean; untilMs: string }
 export interface ErrorDetail { effect: string; code: string; hint: string; retryAfterMs: string; limit: string; resumeAtMs: string; nodes: string[]; block: BlockTerm }
 export interface RoundCheck { game: string; kind: string; mode: string; stakeMinor: string; grantId: string; verdict: string; refusal: ErrorDetail; explanation: string }
 export interface PlayCheck { verdict: string; summary: string; rounds: RoundCheck[]; unchecked: string[] }
-export interface OperatorGetWalletResponse { wallet: Wallet; position: Position; stale: boolean; block: PlayerBlock; tokenGeneration: string; playCheck: PlayCheck }
+export interface OutboxItem { transactionId: string; casinoRound: string; kind: string; status: string; operator: string; wallet: string; game: string; round: string; currency: string; exponent: number; amountMinor: string; createdAtMs: string; refusal: string; approver: string; settlement: string; lastError: string; jackpot: JackpotPrize; approvalReason: string; approvedAtMs: string }
+export interface CasinoDebt { winsMinor: string; stakesMinor: string; items: OutboxItem[] }
+export interface OperatorGetWalletResponse { wallet: Wallet; position: Position; stale: boolean; block: PlayerBlock; tokenGeneration: string; playCheck: PlayCheck; casinoDebt: CasinoDebt }
 export interface IssuePlayerTokenRequest { player: string; wallet: string; ttlSeconds: string; casinoToken: string }
 export interface IssuePlayerTokenResponse { token: string; expiresAtMs: string }
 export interface LookUpTransactionRequest { wallet: string; transactionId: string; cursor: string }
@@ -94,14 +96,13 @@ export interface SetLimitsResponse { wallet: Wallet; position: Position }
 export interface SignOutRequest { player: string; key: string; reason: string; wallet: string }
 export interface SignOutResponse { wallets: string[] }
 export interface ListOutboxRequest { operator: string; limit: number; cursor: string; status: string }
-export interface OutboxItem { transactionId: string; casinoRound: string; kind: string; status: string; operator: string; wallet: string; game: string; round: string; currency: string; exponent: number; amountMinor: string; createdAtMs: string; refusal: string; approver: string; settlement: string; lastError: string; jackpot: JackpotPrize }
 export interface OutboxTotal { operator: string; currency: string; exponent: number; kind: string; status: string; items: string; amountMinor: string; oldestCreatedAtMs: string }
 export interface ListOutboxResponse { items: OutboxItem[]; totals: OutboxTotal[]; nextCursor: string }
 export interface WalletOfPlayer { wallet: string; player: string; currency: string }
 export interface CheckPlayersRequest { operator: string; wallets: WalletOfPlayer[] }
 export interface CheckPlayersResponse { matches: boolean[] }
 export interface SettleOutboxItemRequest { wallet: string; transactionId: string; settlement: string; approver: string; reason: string }
-export interface SettleOutboxItemResponse { settled: boolean; position: Position }
+export interface SettleOutboxItemResponse { settled: boolean; position: Position; repeat: boolean; item: OutboxItem }
 export interface GetShardsRequest {  }
 export interface CurrencySum { currency: string; sumMinor: string }
 export interface SequenceRange { fromSeq: string; toSeq: string }

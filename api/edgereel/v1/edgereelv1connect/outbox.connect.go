@@ -63,7 +63,7 @@ type OutboxServiceClient interface {
 	ListOutbox(context.Context, *v1.ListOutboxRequest) (*v1.ListOutboxResponse, error)
 	// SettleOutboxItem records one approval to end an item that the casino has refused, that has
 	// been pending for an hour, or that is from before a restore. The second approver's call ends
-	// it. After the first, the item is no longer sent.
+	// it. After the first, the item is no longer sent. An approval that is repeated changes nothing.
 	SettleOutboxItem(context.Context, *v1.SettleOutboxItemRequest) (*v1.SettleOutboxItemResponse, error)
 	// CheckPlayers reports whether wallets of a seamless operator belong to the players that the
 	// casino's records name. It returns neither a player id nor a wallet.
@@ -82,7 +82,7 @@ type OutboxServiceHandler interface {
 	ListOutbox(context.Context, *v1.ListOutboxRequest) (*v1.ListOutboxResponse, error)
 	// SettleOutboxItem records one approval to end an item that the casino has refused, that has
 	// been pending for an hour, or that is from before a restore. The second approver's call ends
-	// it. After the first, the item is no longer sent.
+	// it. After the first, the item is no longer sent. An approval that is repeated changes nothing.
 	SettleOutboxItem(context.Context, *v1.SettleOutboxItemRequest) (*v1.SettleOutboxItemResponse, error)
 	// CheckPlayers reports whether wallets of a seamless operator belong to the players that the
 	// casino's records name. It returns neither a player id nor a wallet.
