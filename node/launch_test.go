@@ -57,6 +57,7 @@ func TestLaunch(t *testing.T) {
 		loopback.Step(t, "a block's term", c.testBlockTerm)
 		loopback.Step(t, "ended free rounds", c.testEndedFreeRounds)
 		loopback.Step(t, "front ends", c.testFrontEnds)
+		loopback.Step(t, "roles in the list of nodes", c.testRolesOfNodes)
 		loopback.Step(t, "demo allowance", c.testDemoAllowance)
 		loopback.Step(t, "jackpot terms", c.testJackpotTerms)
 		loopback.Step(t, "languages", c.testLanguages)

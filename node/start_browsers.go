@@ -49,11 +49,12 @@ func (n *Node) startPages() http.Handler {
 		n.origins.setNodes(n.gateway, m)
 		current.Store(new(n.newGameSite(m).Handler(pages.Handler(m))))
 	}
-	update(regionmap.Of(&n.cfg))
-	n.runUntilClose("list of nodes for browsers", regionmap.Watcher{
+	watcher := regionmap.Watcher{
 		Config: &n.cfg, Members: n.gossip.Members, IsVoter: n.policy.IsVoter, Mesh: n.rpc, Changed: update,
 		Revoked: func(node string) bool { return n.keys.View().Out(node) },
-	}.Run)
+	}
+	update(watcher.Initial())
+	n.runUntilClose("list of nodes for browsers", watcher.Run)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { (*current.Load()).ServeHTTP(w, r) })
 }
 

@@ -29,15 +29,28 @@ type RegionMap struct {
 	Nodes   []Node `json:"nodes"`
 	// Dev is true if the pages may request demo players from /dev/.
 	Dev bool `json:"dev,omitempty"`
+	// ServedBy is the role of the node that serves the map, and with it the pages.
+	ServedBy Role `json:"servedBy,omitempty"`
 }
 
-// Node mirrors the Node type of the TypeScript client.
+// Role says whether the console may trust a node with an administrator's token. It trusts only
+// [Voter], so a missing role is safe.
+type Role string
+
+// The roles of nodes.
+const (
+	Voter Role = "voter"
+	Edge  Role = "edge"
+)
+
+// Node extends the Node type of the TypeScript client.
 type Node struct {
 	Name            string `json:"name"`
 	Region          string `json:"region"`
 	URL             string `json:"url"`
 	StreamURL       string `json:"streamURL"`
 	CertificateHash string `json:"certificateHash,omitempty"`
+	Role            Role   `json:"role,omitempty"`
 }
 
 // workerPolicy is the content security policy of the web worker that replays rounds.

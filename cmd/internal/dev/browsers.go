@@ -29,7 +29,7 @@ func openToBrowsers(n *provision.Node, port int) {
 // certifyForBrowsers issues a browser certificate for each node and returns a region
 // map with the certificate hashes.
 func certifyForBrowsers(f provision.Folder, plan provision.Plan, now time.Time) (pages.RegionMap, error) {
-	m := pages.RegionMap{Cluster: plan.Cluster}
+	m := pages.RegionMap{Cluster: plan.Cluster, ServedBy: pages.Voter}
 	authority, err := transport.LoadAuthority(f.Authority())
 	if err != nil {
 		return m, err
@@ -48,6 +48,7 @@ func certifyForBrowsers(f provision.Folder, plan provision.Plan, now time.Time) 
 		block, _ := pem.Decode(issued.CertPEM)
 		m.Nodes = append(m.Nodes, pages.Node{
 			Name: n.Node, Region: n.Region, URL: n.Browser, StreamURL: n.Browser + transport.WebTransportPath, CertificateHash: fmt.Sprintf("%x", sha256.Sum256(block.Bytes)),
+			Role: pages.Voter,
 		})
 	}
 	return m, nil

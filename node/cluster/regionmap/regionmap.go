@@ -56,9 +56,29 @@ type Watcher struct {
 	Changed func(pages.RegionMap)
 }
 
+// Initial returns the list that holds until Run reports a change.
+func (w Watcher) Initial() pages.RegionMap { return w.withRoles(Of(w.Config)) }
+
+func (w Watcher) withRoles(m pages.RegionMap) pages.RegionMap {
+	m.ServedBy = w.roleOf(w.Config.Node)
+	for i, n := range m.Nodes {
+		m.Nodes[i].Role = w.roleOf(n.Name)
+	}
+	return m
+}
+
+// roleOf does not use gossip, in which an edge can call itself a voter.
+func (w Watcher) roleOf(node string) pages.Role {
+	if w.IsVoter(node) {
+		return pages.Voter
+	}
+	return pages.Edge
+}
+
 // Run watches the cluster until ctx is done.
 func (w Watcher) Run(ctx context.Context) {
-	last, learned := Of(w.Config), map[string]pages.Node{}
+	var last pages.RegionMap // the roles may have changed since Initial
+	learned := map[string]pages.Node{}
 	// The first pause only gives gossip time to start.
 	for pause := time.Second; wait.For(ctx, pause); pause = refreshEvery {
 		learned = w.learn(ctx, learned)
@@ -67,7 +87,8 @@ func (w Watcher) Run(ctx context.Context) {
 			next.Nodes = append(next.Nodes, learned[name])
 		}
 		next.Nodes = slices.DeleteFunc(next.Nodes, func(n pages.Node) bool { return n.URL == "" || w.Revoked(n.Name) })
-		if !slices.Equal(next.Nodes, last.Nodes) {
+		next = w.withRoles(next)
+		if next.ServedBy != last.ServedBy || !slices.Equal(next.Nodes, last.Nodes) {
 			last = next
 			w.Changed(next)
 		}
