@@ -118,7 +118,10 @@ test("support sets a limit, sees why the player cannot play, and excludes them",
 
 test("a player without a wallet is excluded until a date", async (t) => {
   const page = await consoleAs(t, "SUPPORT");
-  await search(page, "ANN");
+  await search(page, `${"5f".repeat(16)}-7`);
+  await sees(page, "Nothing that this token may see");
+  assert.equal(await page.getByRole("link", { name: /^Exclude/ }).count(), 0);
+  await search(page, "ANN.");
   await go(page, "Exclude a player with this id, who has no wallet yet");
   await sees(page, "The player ann has a similar id");
   await button(page, "Exclude the player").click();
@@ -131,6 +134,7 @@ test("a player without a wallet is excluded until a date", async (t) => {
   await sees(page, "Only its first 128 characters fit.");
   await review(page, {});
   await button(page, "Confirm").click();
+  await sees(page, "The id is excluded at least until 2099-03-01 00:00:00 UTC, but no wallet has it.");
   assert.match(String(await cells(page, "Blocks")), /^self-exclusion,.*after 2099-03-01 00:00:00,Ticket <7>/);
 });
 

@@ -39,6 +39,33 @@ test("a node's console needs a token, and shows what its roles allow", async (t)
   await sees(page, "Wallets need a token with the role operator");
 });
 
+test("an administrator's token reaches no edge", async (t) => {
+  const page = await tab(t);
+  const site = await (await fetch(`${origin}/nodes.json`)).json();
+  site.nodes.unshift({ name: "edge-1", region: "sa-east", url: `${origin}/edge`, role: "edge" });
+  await page.route("**/nodes.json", (route) => route.fulfill({ json: site }));
+  const received = [];
+  await page.route("**/edge/**", (route) => {
+    received.push(route.request().headers().authorization.replace("Bearer ", ""));
+    return route.abort();
+  });
+  await Promise.all([page.waitForEvent("requestfailed"), page.goto(`${origin}/console${hash}`)]);
+  await sees(page, /3 of 3 shards have a leader/);
+  await button(page, "Sign out").click();
+  assert.equal(new Set(received).size, 1);
+  await assert.rejects(operate("ClusterService/Status", {}, received[0]), /token_wrong_audience/);
+
+  site.servedBy = "edge";
+  await page.reload();
+  await sees(page, "An edge serves this page");
+  await signIn(page, `${demo.token}.`);
+  await sees(page, "Not signed in: that is not a token.");
+  await signIn(page, demo.token);
+  await sees(page, `Open the console at a voter, such as ${nodes[0].url}/console`);
+  await audit(page, "login-at-edge");
+  assert.equal(new Set(received).size, 1);
+});
+
 test("dev gives nothing away without its key", async () => {
   for (const path of ["demo", `kill/${nodes[0].name}`])
     assert.equal((await fetch(`${origin}/dev/${path}`, { method: "POST" })).status, 403);
@@ -161,6 +188,7 @@ test("50 nodes stay usable", async (t) => {
     name: `node-${i}`,
     region: `region-${i % 10}`,
     url: `${origin}/many/${i}`,
+    role: "voter",
   }));
   const members = many.map(({ name, region }, i) => ({
     node: name,
@@ -171,7 +199,8 @@ test("50 nodes stay usable", async (t) => {
   }));
   const page = await tab(t);
   let real;
-  await page.route("**/nodes.json", (route) => route.fulfill({ json: { dev: true, cluster: "large", nodes: many } }));
+  const site = { dev: true, cluster: "large", servedBy: "voter", nodes: many };
+  await page.route("**/nodes.json", (route) => route.fulfill({ json: site }));
   let silent;
   await page.route("**/many/**", async (route) => {
     if (route.request().url().includes(`/many/${silent}/`)) return route.abort();

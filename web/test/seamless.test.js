@@ -130,9 +130,30 @@ test("every view says that a win hangs, is refused or was settled, and finds a c
   await sees(lee, "it has refused it with PAM_ERR_ACC_NOT_FOUND");
   await sees(lee, "Player fay");
   await audit(lee, "seamless-refused");
-  const order = { wallet: win.wallet, transactionId: win.transactionId, settlement: "remove", reason: "Paid by hand" };
-  for (const token of [EDGEREEL_NOVA_TOKEN, process.env.EDGEREEL_CASHIER_TOKEN])
-    await operate("OutboxService/SettleOutboxItem", order, token);
+
+  await go(lee, "Open the wallet");
+  const owed = `${(win.amountMinor / 100).toFixed(2)} EUR`;
+  await sees(lee, "The player cannot play.");
+  await sees(lee, `The casino has refused a win of ${owed}.`);
+  await sees(lee, `The casino owes the player ${owed} of wins.`);
+  await audit(lee, "seamless-owed-win");
+  for (const [reason, result] of [
+    ["Paid by hand", "is no longer sent, and now needs a second approver"],
+    ["Another reason", /You had already given this approval.* lee has approved "remove" at .* UTC: "Paid by hand"/],
+  ]) {
+    await button(lee, "Settle").click();
+    await lee.getByLabel("Reason").fill(reason);
+    await button(lee, "Review").click();
+    await button(lee, "Confirm").click();
+    await sees(lee, result);
+  }
+  await sees(lee, "until a second approver agrees");
+  await shoot(lee, "seamless-approved");
+  await go(lee, `Win of round ${win.round.split("-")[1]}`);
+  await sees(lee, /It is no longer sent, because staff have begun to settle it. lee approved that at .*Paid by hand/);
+  await shoot(lee, "seamless-approved-round");
+  const order = { wallet: win.wallet, transactionId: win.transactionId, settlement: "remove", reason: "Agreed" };
+  await operate("OutboxService/SettleOutboxItem", order, process.env.EDGEREEL_CASHIER_TOKEN);
   await allSay("settled by staff");
   await sees(lee, /lee approved that at .*Paid by hand.* kim approved that/);
   await go(lee, "Open the wallet");
@@ -147,11 +168,16 @@ test("every view says that a win hangs, is refused or was settled, and finds a c
   await sees(game, "Your casino is not responding, so no round was played.");
   const { casinoRound, kind } = (await waiting()).find(({ wallet }) => wallet === win.wallet);
   assert.equal(kind, "cancel");
+  await sees(lee, "The casino owes the player 0.10 EUR of cancelled bets");
+  await audit(lee, "seamless-owed-stake");
+  await go(lee, "Stake of a cancelled bet");
+  await sees(lee, "The ledger has cancelled the bet.");
   await search(lee, casinoRound.replace(/^(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-"));
   await sees(lee, /The bet was not played.* A cancellation refunds it\. The casino has not acknowledged it/);
   await casino("fay", { fault: "" });
   await sees(lee, /A cancellation refunds it\. The casino has acknowledged it/);
   await sees(lee, "The bet of 0.10 EUR was made at");
+  await sees(lee, "owes them no win or refund");
   await sees(lee, "Player fay");
   assert.equal((await casino("fay")).balanceMinor, balanceMinor);
   await audit(lee, "seamless-cancelled");
@@ -182,11 +208,14 @@ test("the console shows refused wins, and two approvers settle one", async (t) =
     [lee, "now needs a second approver"],
     [kim, "is settled"],
   ]) {
-    if (page === kim) await sees(kim, 'lee has approved "remove"');
+    if (page === kim) await sees(kim, /lee has approved "remove" at .* UTC: "Credited by hand <7>"/);
     await button(page, `Settle ${id}`).click();
     await page.getByLabel("Reason").fill("Credited by hand <7>");
     await button(page, "Review").click();
-    await sees(page, "The first approval stops it from being sent.");
+    await sees(
+      page,
+      page === lee ? "The first approval stops it from being sent." : "Confirm only if the casino has put",
+    );
     if (page === lee) await audit(page, "seamless-outbox");
     await button(page, "Confirm").click();
     await sees(page, result);

@@ -342,6 +342,68 @@ test("the node that served the console is asked first, until it is silent", asyn
   assert.equal(fetch.mock.callCount(), 4);
 });
 
+test("an edge gets only the copy of an administrator's token", async (t) => {
+  const { Api } = await load("console/api");
+  const nodes = [
+    { name: "edge", url: "https://edge.test", role: "edge" },
+    { name: "unmarked", url: "https://unmarked.test" },
+    { name: "voter", url: "https://voter.test", role: "voter" },
+  ];
+  const tokenWith = (claims) => `.${btoa(JSON.stringify(claims))}`;
+  const admin = tokenWith({ roles: ["personal"], personal: { subject: "ann", roles: ["auditor", "admin"] } });
+  let sent = [];
+  let voterIsDown = false;
+  t.mock.method(globalThis, "fetch", async (url, { headers }) => {
+    const node = new URL(url).hostname.replace(".test", "");
+    const bearer = headers.Authorization.replace("Bearer ", "");
+    sent.push(`${node} ${url.split("/").at(-1)} ${bearer === "copy" ? "copy" : "original"}`);
+    return node === "voter" && voterIsDown ? Response.error() : Response.json({ edgeToken: "copy" });
+  });
+  const sentBy = async (call) => {
+    sent = [];
+    await call().catch((error) => sent.push(error.message));
+    return sent.toSorted();
+  };
+  const site = { nodes, servedBy: "voter" };
+  const api = new Api(site, admin);
+  const survey = (api) => sentBy(() => api.each("ClusterService/Status"));
+  const statuses = ["edge Status copy", "unmarked Status copy", "voter Status original"];
+  assert.deepEqual(await survey(api), statuses.toSpliced(2, 0, "voter Login original"));
+  assert.deepEqual(await survey(api), statuses);
+  assert.deepEqual(await sentBy(() => api.each("BackupService/GetBackup")), ["voter GetBackup original"]);
+  for (const servedBy of ["edge", undefined])
+    assert.match(String(await survey(new Api({ nodes, servedBy }, admin))), /^[^,]*(an edge served|an older release)/);
+  const auditor = new Api({ nodes, servedBy: "edge" }, tokenWith({ roles: ["auditor"] }));
+  assert.deepEqual(await survey(auditor), [
+    "edge Status original",
+    "unmarked Status original",
+    "voter Status original",
+  ]);
+
+  voterIsDown = true;
+  const failed = "This browser cannot reach any node.";
+  assert.deepEqual(await sentBy(() => api.any("StudioService/MoveRelease", {})), [
+    failed,
+    "voter MoveRelease original",
+  ]);
+  assert.deepEqual(await survey(new Api(site, admin)), [failed, "voter Login original", "voter Status original"]);
+});
+
+test("the result of a change says no more than the node's response", async () => {
+  const { describeBlock, describeCancellation, describeLift, describeSignOut } = await load("console/results");
+  const block = { blockId: "k", selfExclusion: false, untilMs: "0" };
+  const wallets = [{}];
+  assert.match(describeBlock({ wallets, blocks: [block] }, "k"), /^The player is blocked with no end\./);
+  assert.match(describeBlock({ wallets, blocks: [block] }, "lifted"), /no longer in force\. The player has 1 block/);
+  assert.match(describeBlock({ wallets: [], blocks: [block] }, "k"), /^The id is blocked .*no wallet has it/);
+  assert.equal(describeLift({ blocks: [] }, block), "The block is lifted. The player has no other block.");
+  assert.equal(describeLift({ blocks: [block] }, block), "A block with this id is still in force.");
+  assert.match(describeSignOut({ wallets }), /^The player is signed out/);
+  assert.match(describeSignOut({ wallets: [] }), /^Nobody was signed out/);
+  assert.equal(describeCancellation({ roundsCancelled: 3, repeat: false }), "Cancelled 3 free rounds.");
+  assert.match(describeCancellation({ roundsCancelled: 3, repeat: true }), /^The grant had already been cancelled/);
+});
+
 test("a move says when it takes the game from brands that pin the release", async () => {
   const { movesOf } = await load("console/release-moves");
   const warned = (release) =>

@@ -11,9 +11,18 @@ export interface Demo {
   kills: boolean;
 }
 
+type Role = "voter" | "edge";
+
+/** Nodes of v0.9.0 report no roles. */
+export interface SiteNode extends Node {
+  readonly role?: Role;
+}
+
 export interface Site {
   cluster: string;
-  nodes: Node[];
+  nodes: SiteNode[];
+  /** The role of the node that served the page. */
+  servedBy?: Role;
   /** Set only by `edgereel dev` and `edgereel studio preview`. */
   demo?: Demo;
 }

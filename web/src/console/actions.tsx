@@ -1,11 +1,12 @@
 import { useState } from "preact/hooks";
-import { moment, money, plural } from "../common/format";
+import { money, plural } from "../common/format";
 import { usePoll } from "../common/poll";
 import { type Api, Refusal } from "./api";
 import { Change } from "./change";
 import { Offer } from "./desk";
 import { isTime, limitFields, limitName, limitValue, setLimit } from "./limits";
 import { Missing } from "./missing";
+import { blockTerms, describeBlock, describeSignOut } from "./results";
 import type { Wallet } from "./schema";
 
 interface Props {
@@ -45,19 +46,6 @@ async function checkOwner(api: Api, wallet: Wallet | undefined, player: string) 
   if (!wallets.includes(wallet.wallet)) throw new Refusal("the wallet is another player's", "wrong_player");
 }
 
-function blockTerms(selfExclusion: boolean, untilMs: string): [term: string, ending: string] {
-  const until = `until ${moment(untilMs)} UTC`;
-  if (!selfExclusion)
-    return untilMs === "0"
-      ? ["with no end", "Staff can lift this block."]
-      : [until, "This block then ends by itself, and staff can lift it earlier."];
-  if (untilMs === "0") return ["permanently", "Nobody can undo this self-exclusion."];
-  return [
-    `at least ${until}`,
-    "Nobody can undo or shorten a self-exclusion. It does not end by itself: after its term, it lasts until staff lift it.",
-  ];
-}
-
 /** Returns the end of a term, or 0 if it has none. A date includes the whole of that day. */
 function endOfTerm(term: string, date: string): number {
   if (term !== "date") return Number(term) && Date.now() + Number(term) * dayMS;
@@ -80,9 +68,7 @@ function Exclude({ api, wallet, player, ...form }: Omit<Props, "wallet"> & { wal
             await checkOwner(api, wallet, player);
             const by = { person: api.claims.person, reason: field("reason") };
             const request = { player, key, untilMs, selfExclusion, allowUnknownPlayer: !wallet, ...by };
-            const { blocks } = await api.any("OperatorService/BlockPlayer", request);
-            const others = blocks.length > 1 ? ` The player also has ${plural(blocks.length - 1, "other block")}.` : "";
-            return `The player is ${selfExclusion ? "excluded" : "blocked"} ${term}. ${ending}${others}`;
+            return describeBlock(await api.any("OperatorService/BlockPlayer", request), key);
           },
         };
       }}
@@ -211,8 +197,7 @@ function SignOut({ api, wallet, player, ...form }: Props) {
         question: `Sign ${player} out of all games? This does not sign them out of the casino, or stop a new launch.`,
         send: async () => {
           await checkOwner(api, wallet, player);
-          await api.any("ProtectionService/SignOut", { player, key, reason: field("reason") });
-          return "The player is signed out of all games. Unfinished rounds continue at the next launch.";
+          return describeSignOut(await api.any("ProtectionService/SignOut", { player, key, reason: field("reason") }));
         },
       })}
     />

@@ -1,5 +1,6 @@
 import type { Node } from "@edgereel/client";
-import type { Site } from "../common/site";
+import type { Site, SiteNode } from "../common/site";
+import { isVoter, servedByEdges, whyUnsafeForAdmins } from "./edges";
 import { type Procedures, rolesWith } from "./schema";
 
 type Name = keyof Procedures;
@@ -36,6 +37,9 @@ const leaderless = ["unreachable", "unresolved", "no_leader", "registry_unavaila
 /** After this time, a failure that a node has explained is reported instead of trying further nodes. */
 const explainedMS = 9000;
 
+/** How long the copy for edges is reused. It is valid for a day, unless its signing key is revoked. */
+const edgeTokenMS = 600_000;
+
 /** Returns the cause of a call's failure. What a node has said tells more than the silence of the others. */
 function causeOf(failures: [Node, unknown][]): Error {
   const outage = failures.map(([, error]) => error).findLast((error) => error instanceof Outage);
@@ -50,6 +54,7 @@ function causeOf(failures: [Node, unknown][]): Error {
 export class Api {
   /** The nodes that did not respond to their last call, or were slow to fail. They are tried last. */
   readonly #silent = new Set<Node>();
+  #edgeToken: { text: Promise<string>; askedMS: number } | undefined;
 
   constructor(
     readonly site: Site,
@@ -101,15 +106,36 @@ export class Api {
     return this.claims.roles;
   }
 
+  /** Returns the nodes that may be sent the token itself. */
+  #trusted(): SiteNode[] {
+    if (!this.can("admin")) return this.site.nodes;
+    const unsafe = whyUnsafeForAdmins(this.site);
+    if (unsafe) throw new Refusal(unsafe, "not_here");
+    return this.site.nodes.filter(isVoter);
+  }
+
+  /** Returns a copy of an administrator's token that voters reject. */
+  #tokenForEdges(): Promise<string> {
+    if (this.#edgeToken && Date.now() - this.#edgeToken.askedMS < edgeTokenMS) return this.#edgeToken.text;
+    const text = this.any("TrustService/Login", { withEdgeToken: true }).then(({ edgeToken }) => edgeToken);
+    this.#edgeToken = { text, askedMS: Date.now() };
+    text.catch(() => {
+      this.#edgeToken = undefined;
+    });
+    return text;
+  }
+
   async at<P extends Name>(
-    node: Node,
+    node: SiteNode,
     procedure: P,
     request: Partial<Procedures[P][0]>,
     limitMS = 1500,
   ): Promise<Procedures[P][1]> {
+    const isTrusted = this.#trusted().includes(node);
+    const token = isTrusted ? this.token : await this.#tokenForEdges();
     const response = await fetch(`${node.url}/edgereel.v1.${procedure}`, {
       method: "POST",
-      headers: { "Content-Type": "application/json", Authorization: `Bearer ${this.token}` },
+      headers: { "Content-Type": "application/json", Authorization: `Bearer ${token}` },
       body: JSON.stringify(request),
       signal: AbortSignal.timeout(limitMS),
     }).catch(() => undefined);
@@ -119,8 +145,8 @@ export class Api {
     if (!answer?.message) throw new Error(`${node.name} did not respond`);
     const message = String(answer.message);
     const [, effect, code = "", text = message] = /^(\w+): (\w+): (.*)/s.exec(message) ?? [];
-    if (code === "token_expired") this.onEnded?.("the token has expired");
-    if (code === "token_revoked") this.onEnded?.("the token was revoked");
+    if (isTrusted && code === "token_expired") this.onEnded?.("the token has expired");
+    if (isTrusted && code === "token_revoked") this.onEnded?.("the token was revoked");
     throw effect === "not_applied" ? new Refusal(text, code, answer.details?.[0]?.debug?.hint) : new Outage(text, code);
   }
 
@@ -136,7 +162,7 @@ export class Api {
     const limitMS = /^ReportService|MoveRelease$|AdjustJackpot$/.test(procedure) ? 12_000 : 6000;
     const beganMS = performance.now();
     const failures: [Node, unknown][] = [];
-    for (const node of this.site.nodes.toSorted((a, b) => this.#rank(a) - this.#rank(b))) {
+    for (const node of this.#trusted().toSorted((a, b) => this.#rank(a) - this.#rank(b))) {
       try {
         return await this.at(node, procedure, request, limitMS);
       } catch (error) {
@@ -156,14 +182,15 @@ export class Api {
 
   /** Calls all nodes and returns the responses that arrive in time. It throws if no call succeeds. */
   async each<P extends Name>(procedure: P): Promise<Procedures[P][1][]> {
-    const all = await Promise.allSettled(this.site.nodes.map((node) => this.at(node, procedure, {})));
+    const nodes = servedByEdges.includes(procedure) ? this.site.nodes : this.#trusted();
+    const all = await Promise.allSettled(nodes.map((node) => this.at(node, procedure, {})));
     const answers = all.flatMap((one) => (one.status === "fulfilled" ? [one.value] : []));
     if (answers.length > 0) return answers;
     const errors = all.map((one) => (one as PromiseRejectedResult).reason);
-    throw errors.find((error) => error instanceof Refusal) ?? causeOf(this.site.nodes.map((n, i) => [n, errors[i]]));
+    throw errors.find((error) => error instanceof Refusal) ?? causeOf(nodes.map((n, i) => [n, errors[i]]));
   }
 
-  node(name: string): Node {
+  node(name: string): SiteNode {
     const node = this.site.nodes.find((n) => n.name === name);
     if (!node) throw new Error(`${name} has no address for browsers`);
     return node;

@@ -1,9 +1,12 @@
 import { useEffect, useState } from "preact/hooks";
+import { State } from "../common/parts";
 import { messageOf, type Site } from "../common/site";
 import { Api, Refusal } from "./api";
 
 /** Validates a token with a call that the brand's access policy covers. */
 async function check(api: Api): Promise<void> {
+  // It may be an administrator's token with a stray character, so no node is asked.
+  if (api.roles.length === 0) throw new Error("that is not a token. Paste all of it, and nothing else.");
   try {
     if (api.can("auditor", "admin")) await api.any("ClusterService/Status", {});
     else if (api.can("studio")) await api.any("StudioService/ListReleases", { pageReleases: 1 });
@@ -57,6 +60,11 @@ export function Login({ site, notice, takePosted, onToken }: Props) {
         <code>edgereel cluster issue-token</code>. Its roles determine what you can see. The token is stored only in
         this tab and in those that you open from it.
       </p>
+      {site.servedBy === "edge" && (
+        <p>
+          <State tone="held">An edge serves this page, so do not paste an administrator's token here.</State>
+        </p>
+      )}
       <form class="row" onSubmit={submit}>
         <label>
           Token <input name="token" type="password" size={32} autocomplete="off" required />

@@ -7,7 +7,7 @@ import { Claim, Unproved } from "./claim";
 import { Missing } from "./missing";
 import { roundLink, walletLink } from "./route";
 import type { Brand, OutboxItem, OutboxTotal } from "./schema";
-import { canSettle, Settle } from "./settle";
+import { canSettle, describeApproval, Settle } from "./settle";
 
 /** The roles that may list the outbox. */
 export const outboxRoles = ["auditor", "admin", "read-players", "reports", "payments"] as const;
@@ -18,7 +18,7 @@ const itemsPerPage = 50;
 const lateMS = 60_000;
 
 const meanings: Record<string, string> = {
-  pending: "It is being sent.",
+  pending: "It is being sent, unless staff have begun to settle it.",
   unmatched: "The casino has not seen the bet. Its cancellation is repeated in case the bet arrives late.",
   refused: "The casino has refused it. Ask the casino to accept it, or to correct the player's account by hand.",
   in_doubt: "The bet is from before a restore, and may have been played. Run edgereel operator reconcile.",
@@ -86,9 +86,15 @@ function Summary({ totals }: { totals: OutboxTotal[] }) {
   );
 }
 
-function noteOf({ refusal, lastError, approver, settlement }: OutboxItem): string {
-  return [lastError || refusal, approver && `${approver} has approved "${settlement}"`].filter(Boolean).join("\n");
+/** Says why an item is waiting. */
+export function noteOf(item: OutboxItem): string {
+  const stopped = item.approver && `It is no longer sent. ${describeApproval(item)}`;
+  return [item.lastError || item.refusal, stopped].filter(Boolean).join("\n");
 }
+
+/** A bet that was not played has no round, so its link leads to the transaction. */
+export const itemLink = ({ round, wallet, transactionId }: OutboxItem) =>
+  round ? roundLink(round) : walletLink(wallet, { transaction: transactionId });
 
 function Items({ api, items, onSettle }: { api: Api; items: OutboxItem[]; onSettle?: (item: OutboxItem) => void }) {
   const linked = api.can("read-players", "reports", "auditor");
@@ -104,13 +110,7 @@ function Items({ api, items, onSettle }: { api: Api; items: OutboxItem[]; onSett
         money(item.amountMinor, item),
         age(item.createdAtMs),
         item.operator,
-        linked ? (
-          <a href={item.round ? roundLink(item.round) : walletLink(item.wallet)}>
-            …{(item.round || item.wallet).slice(26)}
-          </a>
-        ) : (
-          <code>{item.wallet}</code>
-        ),
+        linked ? <a href={itemLink(item)}>…{(item.round || item.wallet).slice(26)}</a> : <code>{item.wallet}</code>,
         <>
           <div class="prose">{noteOf(item)}</div>
           {onSettle && canSettle(api, item) && (

@@ -4,6 +4,7 @@ import { usePoll } from "../common/poll";
 import { type Api, Refusal } from "./api";
 import { useFreshKey } from "./desk";
 import { Missing } from "./missing";
+import { kindOfBlock } from "./results";
 import { linkTo, walletLink } from "./route";
 import { LiftBlock } from "./row-actions";
 import type { BlockRecord } from "./schema";
@@ -87,7 +88,7 @@ export function Player({ api, player, wallet }: { api: Api; player: string; wall
         empty="The player has no blocks."
         rows={blocks.map((block) => [
           block.blockId,
-          <State tone="held">{block.selfExclusion ? "self-exclusion" : "block"}</State>,
+          <State tone="held">{kindOfBlock(block)}</State>,
           blockedActions(block),
           moment(block.timeMs),
           endOf(block),

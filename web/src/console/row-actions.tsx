@@ -5,6 +5,7 @@ import type { Api } from "./api";
 import { Change } from "./change";
 import { Offer } from "./desk";
 import { hasOwnIncrease, limitName, limitValue, setLimit } from "./limits";
+import { describeCancellation, describeLift, kindOfBlock } from "./results";
 import type { BlockRecord, FreeRounds, PlayerLimit, Wallet } from "./schema";
 
 interface Props {
@@ -33,7 +34,7 @@ const hasPassed = (ms: string) => ms !== "0" && Number(ms) <= Date.now();
 
 export function LiftBlock({ api, player, block }: { api: Api; player: string; block: BlockRecord }) {
   if (!api.can("protection") || (block.selfExclusion && !hasPassed(block.untilMs))) return null;
-  const kind = block.selfExclusion ? "self-exclusion" : block.withdrawals ? "money freeze" : "block";
+  const kind = kindOfBlock(block);
   const caution = block.selfExclusion ? " Do so only if the player has asked to return." : "";
   return (
     <RowAction
@@ -42,9 +43,7 @@ export function LiftBlock({ api, player, block }: { api: Api; player: string; bl
       question={`Lift the ${kind} of ${player} from ${moment(block.timeMs)} UTC ("${block.reason}")?${caution}`}
       send={async (reason, key) => {
         const request = { player, key, reason, person: api.claims.person, blockId: block.blockId };
-        const { blocks } = await api.any("OperatorService/UnblockPlayer", request);
-        const left = blocks.length > 0 ? `still has ${plural(blocks.length, "block")}` : "has no other block";
-        return `The ${kind} is lifted. The player ${left}.`;
+        return describeLift(await api.any("OperatorService/UnblockPlayer", request), block);
       }}
     />
   );
@@ -60,7 +59,7 @@ export function CancelGrant({ api, wallet, grant }: { api: Api; wallet: string; 
       question={`Cancel ${rounds}? The player keeps what they have won, and can finish a round that has started.`}
       send={async (reason) => {
         const done = await api.any("PromotionService/CancelFreeRounds", { wallet, grantId: grant.grantId, reason });
-        return `Cancelled ${plural(done.roundsCancelled, "free round")}.`;
+        return describeCancellation(done);
       }}
     />
   );

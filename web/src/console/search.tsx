@@ -8,6 +8,7 @@ import { linkTo, walletLink } from "./route";
 
 const label = "Player, wallet, round or transaction id";
 const refreshMS = 5000;
+const roundOrTransaction = /-(bet|win|cancel)$|^[0-9a-f]{32}-\d+$/i;
 const usualAdvice = "Enter the whole id, in its exact case.";
 const casinoAdvice =
   "If a casino was sent it before the ledger had version 12, search for the player, and look it up in their wallet's ledger entries.";
@@ -51,8 +52,8 @@ export function SearchResults({ api, text }: { api: Api; text: string }) {
   const complete = lookups.every(({ value }) => value);
   // The ids of wallets and bets are random, so a failed lookup is unlikely to hide a second match for one.
   const certain = complete || (finished && Boolean(wallets.value?.length || bets.value?.length));
-  const mayExclude =
-    players.value?.length === 0 && mayBePlayer(text) && !/-(bet|win|cancel)\s*$/i.test(text) && api.can("protection");
+  const isUnknownPlayer = players.value?.length === 0 && mayBePlayer(text) && !roundOrTransaction.test(text.trim());
+  const mayExclude = isUnknownPlayer && api.can("protection");
   const only = certain && new Set(matches.map(({ link }) => link)).size === 1 && matches[0]?.link;
   useEffect(() => {
     if (only) location.replace(only);

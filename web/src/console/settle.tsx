@@ -1,7 +1,7 @@
-import { money } from "../common/format";
+import { moment, money } from "../common/format";
 import type { Api } from "./api";
 import { Change } from "./change";
-import type { OutboxItem } from "./schema";
+import type { OutboxItem, SettleOutboxItemResponse } from "./schema";
 
 const overdueMS = 3_600_000;
 
@@ -17,11 +17,29 @@ const choices: Record<string, string> = {
   cancel: "Cancel and refund the bet",
 };
 
+/** Describes an item's first approval. */
+export function describeApproval({ approver, settlement, approvedAtMs, approvalReason }: OutboxItem): string {
+  const details = Number(approvedAtMs) ? ` at ${moment(approvedAtMs)} UTC: "${approvalReason}"` : "";
+  return `${approver} has approved "${settlement}"${details}.`;
+}
+
+function describeResult(id: string, settlement: string, { settled, repeat, item }: SettleOutboxItemResponse): string {
+  if (settled && settlement === "cancel") return `${id} is settled. Its cancellation now waits for the casino.`;
+  if (settled) return `${id} is settled. The casino is sent nothing more for it.`;
+  if (!repeat) return `${id} is no longer sent, and now needs a second approver.`;
+  const repeated = "You had already given this approval, and it stays as it was.";
+  return item ? `${repeated} ${describeApproval(item)} Someone else must give the second.` : repeated;
+}
+
 /** Records one of the two approvals that end an item. */
 export function Settle({ api, item, onClose }: { api: Api; item: OutboxItem; onClose: (result: string) => void }) {
   const { wallet, transactionId, kind } = item;
   const offered = item.approver ? [item.settlement] : kind === "bet" ? ["remove", "cancel"] : ["remove"];
   const what = `the ${kind === "cancel" ? "refund" : kind} of ${money(item.amountMinor, item)}`;
+  const cancelQuestion = `Cancel ${what}? Confirm only if its round was never played.`;
+  const removeQuestion = item.approver
+    ? `Remove ${what}? ${describeApproval(item)} Confirm only if the casino has put the player's account right.`
+    : `Remove ${what}? The first approval stops it from being sent. The casino should pay by hand only after that.`;
   return (
     <Change
       title={`Settle ${transactionId}`}
@@ -29,14 +47,10 @@ export function Settle({ api, item, onClose }: { api: Api; item: OutboxItem; onC
       prepare={(field) => {
         const [settlement, approver, reason] = [field("settlement"), field("approver"), field("reason")];
         return {
-          question:
-            settlement === "cancel"
-              ? `Cancel ${what}? Confirm only if its round was never played.`
-              : `Remove ${what}? The first approval stops it from being sent. The casino should pay by hand only after that.`,
+          question: settlement === "cancel" ? cancelQuestion : removeQuestion,
           send: async () => {
             const request = { wallet, transactionId, settlement, approver, reason };
-            const { settled } = await api.any("OutboxService/SettleOutboxItem", request);
-            return settled ? `${transactionId} is settled.` : `${transactionId} now needs a second approver.`;
+            return describeResult(transactionId, settlement, await api.any("OutboxService/SettleOutboxItem", request));
           },
         };
       }}

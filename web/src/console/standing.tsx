@@ -5,6 +5,7 @@ import { State, Table } from "../common/parts";
 import { sparingly, usePoll } from "../common/poll";
 import { Actions } from "./actions";
 import type { Api } from "./api";
+import { CasinoDebt } from "./casino-debt";
 import { OpenForm, useFreshKey } from "./desk";
 import { Limits } from "./limits";
 import { Missing } from "./missing";
@@ -14,17 +15,12 @@ import { CancelGrant, LimitActions } from "./row-actions";
 import type { OperatorGetWalletResponse, Wallet } from "./schema";
 import { Verdict } from "./verdict";
 
-function Summary({ found }: { found: OperatorGetWalletResponse }) {
+function Summary({ api, found }: { api: Api; found: OperatorGetWalletResponse }) {
   const { wallet, block } = found;
   return (
     <>
       <Verdict check={found.playCheck} />
-      {wallet.seamless && (
-        <p>
-          The casino keeps this player's balance. Wins and refunds that it has not acknowledged are in the{" "}
-          <a href="#outbox">outbox</a>.
-        </p>
-      )}
+      {wallet.seamless && <CasinoDebt api={api} wallet={wallet} debt={found.casinoDebt} />}
       <Facts
         of={{
           Balance: wallet.seamless ? "kept by the casino" : money(wallet.balanceMinor, wallet),
@@ -130,7 +126,11 @@ export function Standing({ api, wallet: id, player, children }: Props) {
   const wallet = polled.value?.wallet;
   return (
     <>
-      {polled.value ? <Summary found={polled.value} /> : <Missing from={polled} what="The balance is not available" />}
+      {polled.value ? (
+        <Summary api={api} found={polled.value} />
+      ) : (
+        <Missing from={polled} what="The balance is not available" />
+      )}
       {wallet && <Actions api={api} wallet={wallet} player={player} />}
       <OpenForm />
       {children}
