@@ -82,6 +82,16 @@ type Tumbling struct {
 	above [Reels]int             // index of the next symbol to fall from each strip
 }
 
+// counts returns how often each symbol is on the screen.
+func (s *Tumbling) counts() (count [32]int) {
+	for r := range s.Cells {
+		for _, x := range s.Cells[r] {
+			count[x]++
+		}
+	}
+	return count
+}
+
 // At returns the screen for the given stops.
 func (d *Cascade) At(stops [Reels]int) (s Tumbling) {
 	for r, strip := range d.Strips {
@@ -96,12 +106,7 @@ func (d *Cascade) At(stops [Reels]int) (s Tumbling) {
 // Pay returns the screen's win before the multiplier, and a bit mask of the winning
 // symbols. The win is in units of stake/UnitsPerStake.
 func (d *Cascade) Pay(s *Tumbling) (units int64, paying uint32) {
-	var count [32]int
-	for r := range s.Cells {
-		for _, x := range s.Cells[r] {
-			count[x]++
-		}
-	}
+	count := s.counts()
 	for x := range d.Symbols {
 		for i := len(d.Counts) - 1; i >= 0; i-- {
 			if count[x] >= d.Counts[i] {
@@ -173,6 +178,27 @@ func (d *Cascade) Walk() (wins []map[int64]uint64, tumbles map[int]uint64, err e
 			return wins, tumbles, nil
 		}
 	}
+}
+
+// HighestCounts returns the largest number of each symbol that any screen shows, also after tumbles.
+func (d *Cascade) HighestCounts() []int {
+	highest := make([]int, len(d.Symbols))
+	var stops [Reels]int
+	for more := true; more; more = d.next(&stops) {
+		s := d.At(stops)
+		for range maxTumbles {
+			_, paying := d.Pay(&s)
+			counts := s.counts()
+			for x := range highest {
+				highest[x] = max(highest[x], counts[x])
+			}
+			if paying == 0 {
+				break
+			}
+			d.Fall(&s, paying)
+		}
+	}
+	return highest
 }
 
 // next advances to the next combination of stops. It returns false after the last.

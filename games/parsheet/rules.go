@@ -17,6 +17,7 @@ import (
 
 // payDesign is the part of a design of any kind that determines its pay table.
 type payDesign struct {
+	Kind          string
 	UnitsPerStake int `json:"units_per_stake"`
 	Lines         [][]int
 	Counts        []int
@@ -27,6 +28,8 @@ type payDesign struct {
 	Feature      *par.Feature
 	Scatter      any   // an index or a name
 	ScatterPaysX []any `json:"scatter_pays_x"`
+
+	highestCounts []int // of each symbol on any screen, if they are known
 }
 
 // rulesOf returns a game's rules.json. The pay table comes from design.json, and so does each
@@ -40,6 +43,13 @@ func rulesOf(dir string) ([]byte, error) {
 	var fields map[string]any
 	if err := errors.Join(json.Unmarshal(text, &design), json.Unmarshal(text, &fields)); err != nil {
 		return nil, err
+	}
+	if design.Kind == "cascade" {
+		cascade, err := par.ParseCascade(text)
+		if err != nil {
+			return nil, err
+		}
+		design.highestCounts = cascade.HighestCounts()
 	}
 	texts, err := template.New("texts.json.tmpl").Option("missingkey=error").Funcs(templateFunctions).ParseFiles(filepath.Join(dir, "texts.json.tmpl"))
 	if err != nil {
@@ -96,6 +106,9 @@ func (d *payDesign) payTable() (rows []string) {
 			}
 		case isList:
 			for tier, units := range list {
+				if d.highestCounts != nil && d.Counts[tier] > d.highestCounts[i] {
+					break // nobody can win it
+				}
 				add(d.countOf(tier), units, cmp.Or(d.UnitsPerStake, len(d.Lines)))
 			}
 		default:

@@ -6,10 +6,13 @@ use edgereel::{paytable, strips};
 pub const REELS: usize = 5;
 pub const ROWS: usize = 3;
 
-// The pay of a line, by its number of symbols.
+/// The prize for a screen full of coins, in addition to their values.
+pub const FULL_SCREEN: u32 = 50_000;
+
+// The pay of a line, by its number of symbols. The coin's row shows players the prize for a full screen.
 paytable! {
     W "wild" Wild {}
-    M "coin" Scatter {}
+    M "coin" Scatter { 15: FULL_SCREEN }
     K "magnet" Scatter {}
     X "blank" {}
     A "crown" { 3: 400, 4: 1200, 5: 4000 }
@@ -27,7 +30,7 @@ pub const LIMITS: Limits = Limits { bought_spins: &[0, 0], max_spins: 0, max_win
 /// The number of coins that starts the bonus.
 pub const TRIGGER: u32 = 6;
 pub const BONUS: HoldAndWin<REELS, ROWS> =
-    HoldAndWin { money: &[M], max_value: TOP_VALUE, respins: 3, full_screen: 50_000, heights: [ROWS; REELS] };
+    HoldAndWin { money: &[M], max_value: TOP_VALUE, respins: 3, full_screen: FULL_SCREEN, heights: [ROWS; REELS] };
 /// (symbol, weight) of each cell that is not held in a respin.
 pub const LANDING: &[(Symbol, u32)] = &[(X, 935), (M, 65)];
 
