@@ -117,7 +117,7 @@ func newChecker(cfg Config) (*checker, error) {
 	return c, nil
 }
 
-func (c *checker) run(ctx context.Context) (_ *Report, err error) {
+func (c *checker) runStages(ctx context.Context, stages func(*checker, context.Context) error) (_ *Report, err error) {
 	if err := c.decode(ctx); err != nil {
 		return nil, err
 	}
@@ -127,7 +127,7 @@ func (c *checker) run(ctx context.Context) (_ *Report, err error) {
 	if t, ok := c.game.(*table.Game); ok {
 		defer t.Close()
 	}
-	if err := c.stages(ctx); err != nil {
+	if err := stages(c, ctx); err != nil {
 		c.checkpoint()
 		return nil, err
 	}
@@ -156,7 +156,10 @@ func (c *checker) stages(ctx context.Context) error {
 	}
 	c.manifest()
 	c.sheet()
-	for _, stage := range []func(context.Context) error{c.determinism, c.openingChoice, c.advice, c.stakes, c.presentations, c.fuzz, c.exact, c.simulate, c.searchLargestWins} {
+	for _, stage := range []func(context.Context) error{
+		c.determinism, c.openingChoice, c.advice, c.stakes, c.presentations, c.payTable,
+		c.fuzz, c.exact, c.simulate, c.searchLargestWins,
+	} {
 		c.done = 0
 		if err := stage(ctx); err != nil {
 			return err

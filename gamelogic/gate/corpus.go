@@ -146,6 +146,11 @@ func (c *checker) oneRound(ctx context.Context, stream *gamelogic.Stream, mode g
 	return list, nil
 }
 
+// failedToPlay reports whether oneRound has reported a fault.
+func (c *checker) failedToPlay() bool {
+	return slices.ContainsFunc(c.r.Failures(), func(r Result) bool { return r.Name == "plays" })
+}
+
 // opening returns the first step of a round of the mode, at the minimum stake.
 func (c *checker) opening(mode gamelogic.Mode) gamelogic.Step {
 	m := c.game.Manifest()

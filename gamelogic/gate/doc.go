@@ -12,7 +12,8 @@
 //
 // Compiling a hostile module can exhaust the process. For untrusted input, call this
 // package from a child process with CPU and memory limits. The gate checks a game's
-// maths and behaviour, and does not review its rules text or artwork.
+// maths and behaviour, and its pay table. It does not review the texts of its rules or
+// its artwork.
 //
 // # Order
 //

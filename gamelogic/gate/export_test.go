@@ -14,7 +14,7 @@ func CheckBriefly(ctx context.Context, cfg Config) (*Report, error) {
 		return nil, err
 	}
 	c.brief = true
-	return c.run(ctx)
+	return c.runStages(ctx, (*checker).stages)
 }
 
 // CheckMiscompiled is like CheckBriefly, as if the compiler had turned the module source into cfg.Wasm.
@@ -29,7 +29,7 @@ func CheckMiscompiled(ctx context.Context, cfg Config, source []byte) (*Report, 
 			c.cfg.Wasm, c.digest = source, sha256.Sum256(source)
 		}
 	}
-	return c.run(ctx)
+	return c.runStages(ctx, (*checker).stages)
 }
 
 // WithoutPaths returns a checkpoint as v0.7.0 would have saved it.

@@ -100,6 +100,8 @@ type Config struct {
 	// Repeat, if not nil, returns the command that plays a round's script. The report then also has
 	// one for each mode's largest win. By default, failures get a command for the file game.wasm.
 	Repeat func(script string) string
+
+	skipsBooks bool // a table's books are not read
 }
 
 // Estimate predicts the duration of a check from the rounds that it needs and the
@@ -123,11 +125,16 @@ const DefaultMaxLeaves = 100_000_000
 // an error. Check returns an error only if cfg is invalid (ErrConfig), ctx is done, or
 // cfg.Table cannot be read (table.ErrUnreadable).
 func Check(ctx context.Context, cfg Config) (*Report, error) {
+	return checkWith(ctx, cfg, (*checker).stages)
+}
+
+// checkWith loads the game, and runs the given stages on it.
+func checkWith(ctx context.Context, cfg Config, stages func(*checker, context.Context) error) (*Report, error) {
 	c, err := newChecker(cfg)
 	if err != nil {
 		return nil, err
 	}
-	r, err := c.run(ctx)
+	r, err := c.runStages(ctx, stages)
 	if err := cfg.Table.Err(); err != nil {
 		return nil, err // the report would blame the game for the disk
 	}

@@ -196,7 +196,7 @@ func declaredMove(ctx context.Context, m *gamelogic.Module, st gamelogic.Step, o
 func (s *sample) script() roundscript.Round {
 	return roundscript.Round{
 		Mode: s.step.Mode, StakeMinor: s.step.StakeMinor, State: s.step.State, WonMinor: s.step.WonMinor,
-		Steps: []roundscript.Step{{Action: s.step.Action, Choice: s.step.Choice, Values: s.values}},
+		Steps: []roundscript.Step{s.move()},
 	}
 }
 

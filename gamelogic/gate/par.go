@@ -38,7 +38,8 @@ type PAR struct {
 	Modes              []PARMode `json:"modes"`
 	// Design is the studio's own data. The gate does not inspect it.
 	Design json.RawMessage `json:"design,omitempty"`
-	// Rules holds the rules, pay table and labels for players. A push validates them.
+	// Rules holds the rules, pay table and labels for players. A push validates them, and the
+	// gate compares the pay table with the wins that steps list.
 	Rules json.RawMessage `json:"rules,omitempty"`
 }
 

@@ -162,7 +162,7 @@ func (c *checker) presentations(ctx context.Context) error {
 
 // compareMoreRounds plays a mode with random choices, to reach wins that the corpus lacks.
 func (c *checker) compareMoreRounds(ctx context.Context, w *shownWins, index int) error {
-	if slices.ContainsFunc(c.r.Failures(), func(r Result) bool { return r.Name == "plays" }) {
+	if c.failedToPlay() {
 		return nil // the same fault would be reported again
 	}
 	modes, seed := c.m.Manifest().Modes, streamSeed(c.cfg.Seed, domainShown)

@@ -14,6 +14,9 @@ const (
 	maxScriptBytes      = 64 << 10
 )
 
+// checksWithoutTrap name rounds that can be played to their end.
+var checksWithoutTrap = []string{checkLevels, checkInterpreter, checkTiming, checkMaxWin, CheckPayTable}
+
 // repeatFailures gives each check that failed on a round the command that plays that round.
 func (c *checker) repeatFailures(ctx context.Context) {
 	left := maxRepeatedFailures
@@ -24,8 +27,8 @@ func (c *checker) repeatFailures(ctx context.Context) {
 			continue
 		}
 		left--
-		// No round leads to a fuzzed step, and one that differs between stakes, engines or states, or shows a cap, need not trap.
-		if result.Stage != StageFuzz && !slices.Contains([]string{checkLevels, checkInterpreter, checkTiming, checkMaxWin}, result.Name) {
+		// No round leads to a fuzzed step.
+		if result.Stage != StageFuzz && !slices.Contains(checksWithoutTrap, result.Name) {
 			script = proof.FailingRound(ctx, c.game, script)
 		}
 		switch {
@@ -68,7 +71,12 @@ func (c *checker) largestScript(ctx context.Context, s *modeState) (_ string, er
 func withRound(err error, before []*sample, last *sample) error {
 	r := roundscript.Round{Mode: last.step.Mode, StakeMinor: last.step.StakeMinor}
 	for _, s := range append(before, last) {
-		r.Steps = append(r.Steps, roundscript.Step{Action: s.step.Action, Choice: s.step.Choice, Values: s.values})
+		r.Steps = append(r.Steps, s.move())
 	}
 	return roundscript.Attach(err, r)
+}
+
+// move returns the sample as a step of a script.
+func (s *sample) move() roundscript.Step {
+	return roundscript.Step{Action: s.step.Action, Choice: s.step.Choice, Values: s.values}
 }

@@ -23,7 +23,8 @@ const (
 	Pass Verdict = "pass"
 	Fail Verdict = "fail"
 	// Unproved means that no fault was found, but there is too little evidence to rule
-	// one out. It is shown to people as "needs review".
+	// one out, or that the rules' pay table differs from the listed wins. It is shown to
+	// people as "needs review".
 	Unproved Verdict = "unproved"
 	Warn     Verdict = "warn" // should be reviewed, but does not block a release
 	Skip     Verdict = "skip" // not run; the detail gives the reason

@@ -73,7 +73,8 @@ func (c *checker) openTable(ctx context.Context) error {
 	}
 	c.game, c.r.Manifest, c.r.Meter = g, g.Manifest(), 0
 	// Reading every book can take longer than a check's turn on a node, so do it only once.
-	if state, ok := c.saved(); !ok || !state.BooksValid {
+	state, resumed := c.saved()
+	if known := resumed && state.BooksValid; !known && !c.cfg.skipsBooks {
 		err = g.CheckShown(ctx, func(done, total uint64) { c.progress(StageDecode, done, total) })
 	}
 	if c.booksValid = err == nil; err != nil {

@@ -84,6 +84,9 @@ func (r *Report) WriteText(w io.Writer) error {
 		p.printf("\nThe module FAILS %d checks, but the game engine is at fault, and may have caused them all:\n", len(list))
 	case len(list) > 0:
 		p.printf("\nThe module FAILS %d checks:\n", len(list))
+	case r.ContradictsRules():
+		list = open
+		p.printf("\nThe module NEEDS REVIEW, because it does not pay what its rules promise:\n")
 	case len(open) > 0:
 		list = open
 		p.printf("\nThe module NEEDS REVIEW. No fault was found, but these points are open:\n")

@@ -253,6 +253,7 @@ func (e *editing) draft(op *DraftOp) *Refusal {
 	r.Pusher, r.Attempt, r.Report, r.Played, r.LiveSeq, r.ShareX10000, r.History = e.op.Person, e.op.ID, Digest{}, false, 0, 0, nil
 	r.Unproved, r.Wrong, r.Earlier, r.Alarms = false, false, nil, nil
 	r.Revisions, r.Switches, r.Open, r.Against = nil, nil, nil, ""
+	r.PayTable = nil
 	old := g.Release(in.Version)
 	switch {
 	case old == nil && len(g.Releases) >= maxReleases:

@@ -53,7 +53,7 @@ const (
 	RolledBack Phase = "rolled_back" // rolled back from canary or live
 	Retired    Phase = "retired"     // replaced or withdrawn
 
-	// NeedsReview means that the check found no fault, but could not prove everything.
+	// NeedsReview means that the check could not prove everything, or that the pay table is wrong.
 	NeedsReview Phase = "needs_review"
 )
 
@@ -149,6 +149,8 @@ type Release struct {
 	Open []string `json:"open,omitempty"`
 	// Against is the version that a revision was last compared with. It requires rules 7.
 	Against string `json:"against,omitempty"`
+	// PayTable is set if a revision's pay table was compared with its module. It requires rules 10.
+	PayTable *PayTableFindings `json:"pay_table,omitempty"`
 }
 
 // ServesFrontEnd reports whether the release has a front end that browsers may load. It stays

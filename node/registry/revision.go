@@ -14,8 +14,10 @@ const (
 	maxRevisions = 200 // per release
 	// maxUnapproved limits the files that a studio can make every voter keep without a check.
 	maxUnapproved = 8
-	maxOpenPoints = 8
 )
+
+// MaxOpenPoints limits the open points that a revision records.
+const MaxOpenPoints = 8
 
 // Revise records another front end or other rules for a release. The node has verified the
 // signature, and that the PAR sheet differs from the checked one only in its rules.
@@ -31,6 +33,8 @@ type Revise struct {
 	Open []string `json:"open,omitempty"`
 	// Against is the version that the node compared the files with. It requires rules 7.
 	Against string `json:"against,omitempty"`
+	// PayTable requires rules 10. If it has open points, Open must have one too.
+	PayTable *PayTableFindings `json:"pay_table,omitempty"`
 }
 
 // Switch records that a release's players get another front end and rules from a time on.
@@ -95,15 +99,15 @@ func (r *Release) SignedFiles() []Digest {
 func (r *Release) revisions() *Game { return &Game{ID: r.Game, Releases: r.Revisions} }
 
 func (op *Revise) check() *Refusal {
-	if op.Envelope.IsZero() || op.ParSheet.IsZero() || len(op.Open) > maxOpenPoints {
-		return invalid("a revision must name its envelope and its PAR sheet, and can have at most %d open points", maxOpenPoints)
+	if op.Envelope.IsZero() || op.ParSheet.IsZero() || len(op.Open) > MaxOpenPoints {
+		return invalid("a revision must name its envelope and its PAR sheet, and can have at most %d open points", MaxOpenPoints)
 	}
 	for _, point := range op.Open {
 		if r := checkText("an open point", point, MaxNoteBytes, true); r != nil {
 			return r
 		}
 	}
-	return nil
+	return op.PayTable.check()
 }
 
 func (e *editing) revise(op *Revise) *Refusal {
@@ -115,6 +119,7 @@ func (e *editing) revise(op *Revise) *Refusal {
 		Game: base.Game, Version: fmt.Sprint(base.Version, revisionMark, len(base.Revisions)+1), Family: base.Family, Variant: base.Variant,
 		Studio: base.Studio, Kind: base.Kind, Module: base.Module, ModuleBytes: base.ModuleBytes, Report: base.Report,
 		KeyID: op.KeyID, Pusher: e.op.Person, Envelope: op.Envelope, ParSheet: op.ParSheet, FrontEnd: op.FrontEnd, Open: op.Open, Unproved: len(op.Open) > 0,
+		PayTable: op.PayTable,
 	}
 	if e.recordsComparisons() {
 		r.Against = base.InForce().Version
@@ -134,6 +139,8 @@ func (e *editing) checkRevision(op *Revise) *Refusal {
 	switch {
 	case e.rules < revisionRules:
 		return invalid("revisions need version %d of the registry's rules", revisionRules)
+	case op.PayTable != nil && !e.RecordsPayTables():
+		return invalid("findings about a pay table need version %d of the registry's rules", payTableRules)
 	case e.byToken && e.op.Actor == "":
 		return unnamedActor()
 	case base == nil || !base.Revisable() || base.Module != op.Module:

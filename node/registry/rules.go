@@ -39,6 +39,8 @@ import (
 // They also added the profiles of ledger version 11, and the jackpot reports of a restored area.
 //
 // Rules 9 switch an upgraded cluster to draw algorithm 2 and cap rule 3.
+//
+// Rules 10 record how a revision's pay table compares with the wins of its module.
 const (
 	firstRules    = 1
 	actorRules    = 3
@@ -55,6 +57,8 @@ const (
 	areaRestoreRules = 8
 
 	switchRules = 9
+
+	payTableRules = 10
 
 	newestRules = 10
 )

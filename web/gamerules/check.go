@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -14,6 +13,7 @@ import (
 	"golang.org/x/text/language"
 
 	"github.com/edgereel/edgereel/gamelogic"
+	"github.com/edgereel/edgereel/gamelogic/paytable"
 )
 
 // The limits of texts are in characters.
@@ -25,11 +25,6 @@ const (
 	maxSymbols = 100
 	maxLines   = 200
 	maxSide    = 12 // reels or rows
-)
-
-var (
-	countPattern = regexp.MustCompile(`^\d{1,3}(\+|-\d{1,3})?$`)
-	winPattern   = regexp.MustCompile(`^\d{1,9}(\.\d{1,6})?$`)
 )
 
 // Check returns an error unless text holds valid rules for the game with this manifest.
@@ -60,7 +55,7 @@ func (m Maths) check() error {
 		if err := checkText("symbol", row.Symbol, maxLabel); err != nil {
 			return fmt.Errorf("pay_table[%d]: %w", i, err)
 		}
-		if len(row.Pays) == 0 || slices.ContainsFunc(row.Pays, func(p Pay) bool { return !countPattern.MatchString(p.Count) || !winPattern.MatchString(p.WinX) }) {
+		if len(row.Pays) == 0 || slices.ContainsFunc(row.Pays, paytable.Pay.Malformed) {
 			return fmt.Errorf(`pay_table[%d] needs pays, each with a count such as "3", "8-9" or "10+" and a win_x such as "2.5"`, i)
 		}
 	}

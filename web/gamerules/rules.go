@@ -11,6 +11,8 @@ import (
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/edgereel/edgereel/gamelogic/paytable"
 )
 
 // MaxBytes limits the rules of a release, in all languages together.
@@ -28,21 +30,9 @@ type Rules struct {
 
 // Maths is the part of the rules that all languages share.
 type Maths struct {
-	PayTable []SymbolPays `json:"pay_table,omitempty"`
+	PayTable []paytable.SymbolPays `json:"pay_table,omitempty"`
 	// Lines has each payline's row on each reel, counted from 0 at the top.
 	Lines [][]int `json:"lines,omitempty"`
-}
-
-// SymbolPays is one symbol's part of the pay table.
-type SymbolPays struct {
-	Symbol string `json:"symbol"`
-	Pays   []Pay  `json:"pays"`
-}
-
-// Pay is one prize.
-type Pay struct {
-	Count string `json:"count"` // such as "3", "8-9" or "10+"
-	WinX  string `json:"win_x"` // a decimal multiple of the stake
 }
 
 // Texts holds one language. Its keys are the names in the manifest and in presentations.
@@ -91,6 +81,9 @@ func Decode(text []byte) (*Rules, error) {
 	}
 	return rules, err
 }
+
+// HasPayTable reports whether the rules, which may be nil, promise any prize.
+func (r *Rules) HasPayTable() bool { return r != nil && len(r.PayTable) > 0 }
 
 // localized is the rules in one language.
 type localized struct {

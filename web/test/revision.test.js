@@ -19,7 +19,7 @@ test("an approver reads what an outdated revision changes now, and accepts it", 
     ],
   );
   assert.match(changes[1][4], /^The comet is <b>wild<\/b>: it stands/);
-  assert.deepEqual(await page.locator("mark").allTextContents(), ["100× ", "900× ", "wild: ", "<b>wild</b>: "]);
+  assert.deepEqual(await page.locator("mark").allTextContents(), ["100× ", "100.0× ", "wild: ", "<b>wild</b>: "]);
   await audit(page, "revision-review");
   await decide(
     page,

@@ -149,10 +149,11 @@ func TestLong_PagesRevision(t *testing.T) {
 	}
 	const first = releasedGame + "@" + newVersion + "+r1"
 	push()
-	push(`"100"`, `"900"`)
+	// The prize stays the same, so a later revision that keeps it needs no review of its own.
+	push(`"100"`, `"100.0"`)
 	c.studio("approve", first, "--accept", c.show(newVersion).Report, "--person", "ben", "--reason", "by mistake")
 	c.studio("promote", first, "--person", "ben")
-	push(`"100"`, `"900"`, "is wild", "is <b>wild</b>")
+	push(`"100"`, `"100.0"`, "is wild", "is <b>wild</b>")
 	c.studio("rollback", first, "--person", "ben")
 	run(c.dev, "revision.test.js", "EDGEREEL_TRUSTED_KEYS="+c.trustedKeys(t, "browser"))
 }

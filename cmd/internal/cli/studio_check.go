@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -12,6 +13,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/cmd/internal/studio"
+	"github.com/edgereel/edgereel/gamelogic/gate"
 )
 
 type studioCheck struct {
@@ -43,6 +45,7 @@ func (s *studioCheck) checkRelease(ctx context.Context, std *streams, name relea
 		return err
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
+	ownRules := s.Par != "" || s.Rules != ""
 	release, err := s.fetch(ctx, std, name, dir)
 	if err != nil {
 		return err
@@ -56,6 +59,10 @@ func (s *studioCheck) checkRelease(ctx context.Context, std *streams, name relea
 		fmt.Fprintf(std.err, "\n%[1]s failed the check, and is still in play. An administrator should withdraw it until the studio has pushed a corrected version:\n"+
 			"  edgereel studio rollback %[1]s --reason TEXT   returns to the previous version, so check that one first\n"+
 			"  edgereel studio retire %[1]s --reason TEXT     switches the game off\n", name)
+	case errors.Is(err, studio.ErrPayTable) && !ownRules:
+		fmt.Fprintf(std.err, "\n%s is in play with a pay table that it does not pay. "+
+			"Push its module again with corrected --rules, and promote that revision.\n", name)
+	case errors.Is(err, studio.ErrPayTable):
 	case errors.Is(err, studio.ErrUnproved):
 		fmt.Fprintf(std.err, "\n%s stays in play. The check found no fault but left points open: review them with the studio, and see docs/operate/monitoring.md#respond-to-an-rtp-alarm.\n", name)
 	}
@@ -76,7 +83,7 @@ func (s *studioCheck) fetch(ctx context.Context, std *streams, name releaseName,
 	release := found.GetRelease()
 	if s.Par == "" && release.GetParSheet() != "" {
 		s.Par = filepath.Join(dir, "par.json")
-		if err := download(ctx, cluster, release.GetParSheet(), s.Par, nil); err != nil {
+		if err := s.fetchSheet(ctx, cluster, release); err != nil {
 			return nil, fmt.Errorf("download the PAR sheet of %s: %w", name, err)
 		}
 	}
@@ -93,6 +100,33 @@ func (s *studioCheck) fetch(ctx context.Context, std *streams, name releaseName,
 		return nil, fmt.Errorf("download the module of %s: %w", name, err)
 	}
 	return release, nil
+}
+
+// fetchSheet saves the PAR sheet with the rules that the release's players get, or without rules if
+// --rules replaces them.
+func (s *studioCheck) fetchSheet(ctx context.Context, cluster *client.Studio, release *edgereelv1.Release) error {
+	inForce := release
+	for _, revision := range release.GetRevisions() {
+		if revision.GetLastStep().GetState() != "live" {
+			continue
+		}
+		found, err := cluster.Release(ctx, release.GetGame(), revision.GetVersion())
+		if err != nil {
+			return err
+		}
+		inForce = found.GetRelease()
+	}
+	text, err := cluster.Blob(ctx, inForce.GetParSheet())
+	if err != nil {
+		return err
+	}
+	if sheet, invalid := gate.ParsePAR(text); invalid == nil && s.Rules != "" && len(sheet.Rules) > 0 {
+		sheet.Rules = nil
+		if text, err = json.Marshal(sheet); err != nil {
+			return err
+		}
+	}
+	return os.WriteFile(s.Par, text, 0o600)
 }
 
 func download(ctx context.Context, from *client.Studio, digest, path string, progress func(done, total uint64)) error {

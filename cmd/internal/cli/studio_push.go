@@ -88,8 +88,9 @@ Pushing the same files again is safe. A Stake Engine front end gets an adapter; 
 docs/reference/game-releases.md.
 
 Once a version has passed, another module or PAR sheet needs a new version. Another
-front end or other rules become a revision, such as GAME@1.0.0+r1, which needs no new
-check. Pass both, even if only one has changed. Approve and promote it like a release.
+front end or other rules become a revision, such as GAME@1.0.0+r1, of which only the
+pay table is checked. Pass both, even if only one has changed. Approve and promote it like
+a release.
 
 An interrupted upload resumes if you run the command again within an hour.
 

@@ -54,16 +54,24 @@ func TestRevision_IsReviewedAgainstWhatItReplaces(t *testing.T) {
 		toAccept := func(out string) string {
 			return regexp.MustCompile(`--accept ([0-9a-f]{12})|$`).FindStringSubmatch(out)[1]
 		}
-		push(0)
+		want(push(0), "of the pay table's 26 prizes")
 		ben(0, "approve", "")
 		ben(0, "promote", "")
 
 		const prize, wrongPrize, rightRow, wrongRow = `"100"`, `"900"`, "100× for 5", "900× for 5"
-		report := toAccept(want(push(cli.ExitVerdict, prize, wrongPrize), "+r1 needs review", rightRow, wrongRow))
+		const mismatch = `promise 900 times the stake for 5 of "sun", but the game pays 100`
+		mistaken := push(cli.ExitVerdict, prize, wrongPrize)
+		report := toAccept(want(mistaken, "+r1 needs review", rightRow, wrongRow, mismatch))
 		ben(0, "approve", "+r1", "--accept", report)
 		ben(0, "promote", "+r1")
-		want(push(0, prize, wrongPrize, "is wild", `is \u202bwild`), "+r2 is checked", "old   The comet is wild", `new   The comet is \u202bwild`)
-		want(ben(0, "approve", "+r2", "--json"), `"compared_with":"1.1.0+r1"`, `"old_text":"The comet is wild`)
+		recheck := []string{"check", release, "--rounds", "2e4", "--margin", "0.5", "--max-leaves", "1"}
+		want(studio(cli.ExitUnproved, recheck...), mismatch, "is in play with a pay table that it does not pay")
+		check(t, os.WriteFile(rules, []byte(original), 0o600))
+		want(studio(0, append(recheck, "--rules", rules)...), "of the pay table's 26 prizes")
+
+		reworded := push(cli.ExitVerdict, prize, wrongPrize, "is wild", `is \u202bwild`)
+		want(reworded, "+r2 needs review", mismatch, "old   The comet is wild", `new   The comet is \u202bwild`)
+		want(ben(0, "approve", "+r2", "--accept", report, "--json"), `"compared_with":"1.1.0+r1"`, `"old_text":"The comet is wild`)
 		want(push(cli.ExitVerdict), "+r3 needs review", "compared with those of 1.1.0+r1") // the original files
 
 		ben(0, "rollback", "+r1")
@@ -74,6 +82,7 @@ func TestRevision_IsReviewedAgainstWhatItReplaces(t *testing.T) {
 		want(ben(cli.ExitFailed, "approve", "+r2"), wrongRow, "--accept "+comparison)
 		ben(0, "approve", "+r2", "--accept", comparison)
 		want(ben(0, "promote", "+r2"), "+r2 is live")
+		want(studio(0, "show", release+"+r2"), mismatch)
 
 		want(push(cli.ExitVerdict), "+r4 needs review") // r3 is outdated
 		ben(0, "approve", "+r4", "--accept", report)

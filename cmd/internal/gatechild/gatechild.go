@@ -123,12 +123,17 @@ func phase(ctx context.Context, c *push.ChildJob, job push.Job, tell func(string
 		a, err := in.Admit(ctx, job)
 		return push.ChildLine{Admission: a}, err
 	case push.PhaseProve:
-		r, err := in.Prove(ctx, job, tell)
-		if err != nil {
-			return push.ChildLine{}, err
-		}
-		text, err := r.JSON()
-		return push.ChildLine{Report: text}, err
+		return reportLine(in.Prove(ctx, job, tell))
+	case push.PhasePayTable:
+		return reportLine(in.ComparePayTable(ctx, job))
 	}
 	return push.ChildLine{}, fmt.Errorf("the job has the unknown phase %q", c.Phase)
+}
+
+func reportLine(r *gate.Report, err error) (push.ChildLine, error) {
+	if err != nil {
+		return push.ChildLine{}, err
+	}
+	text, err := r.JSON()
+	return push.ChildLine{Report: text}, err
 }

@@ -22,6 +22,7 @@ import (
 	"github.com/edgereel/edgereel/games"
 	"github.com/edgereel/edgereel/node/releases/push"
 	"github.com/edgereel/edgereel/testkit/tier"
+	"github.com/edgereel/edgereel/web/gamerules"
 )
 
 // The test binary is the child too: with the verb gate-child it is the real
@@ -174,6 +175,18 @@ func TestAdmit(t *testing.T) {
 	}
 	if a.Manifest.ID != "comet-spins" || len(a.Manifest.Modes) == 0 || a.Profile != "pure" || a.FuelPerStep != 1_000_000 {
 		t.Errorf("%+v", a)
+	}
+}
+
+func TestComparePayTable(t *testing.T) {
+	game := games.All()[0]
+	sheet, err := gamerules.AddToSheet(game.Par, []byte(strings.Replace(string(game.Rules), `"300"`, `"900"`, 1)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	r, err := newChild(t, "gate-child", push.Limits{}).ComparePayTable(t.Context(), job(t, game.Wasm, sheet))
+	if err != nil || !r.ContradictsRules() {
+		t.Errorf("got %+v, %v", r, err)
 	}
 }
 

@@ -18,6 +18,7 @@ import (
 type Check struct {
 	Module     string        `arg:"" help:"The module, or a release as GAME@VERSION." placeholder:"M.wasm"`
 	Par        string        `help:"The PAR sheet, as games/README.md describes it." placeholder:"par.json" type:"existingfile"`
+	Rules      string        `help:"The rules that you will push, to compare their pay table with the game's wins." placeholder:"rules.json" type:"existingfile"`
 	Rounds     Count         `help:"Rounds to simulate in each mode, such as 1e8; default is as many as are needed to prove the RTP." placeholder:"N"`
 	Margin     string        `help:"Largest shortfall from the declared RTP that may go undetected." default:"0.005" placeholder:"RTP"`
 	Seed       uint64        `help:"The same seed gives the same report on any machine." default:"1"`
@@ -40,18 +41,22 @@ compares the declared figures with exact and simulated ones, runs a chi-square
 test on the prizes, and checks the use of fuel and draws. If a statistic is
 flagged, the number of rounds is doubled and the combined result decides.
 
+Pass the same --rules as to push. Their pay table is compared with the wins that
+the game lists, and a prize that differs needs review.
+
 A long check prints an estimate of its duration first. Unless the budget runs
 out, the same flags give the same report. See docs/reference/game-checks.md.
 
 With GAME@VERSION, it downloads a release that has been in play to TMPDIR and
-checks it again. That needs the token of an administrator or of the game's own
-studio, and changes nothing in the cluster.
+checks it again, with the rules that its players get or else those of --rules.
+That needs the token of an administrator or of the game's own studio, and
+changes nothing in the cluster.
 
-Exit codes: 0 passed, 10 failed, 11 needs review (no fault found, but not
-enough evidence to pass), 2 invalid arguments, 1 any other error.
+Exit codes: 0 passed, 10 failed, 11 needs review (too little evidence to pass,
+or a wrong pay table), 2 invalid arguments, 1 any other error.
 
 Examples:
-  edgereel studio check game.wasm --par par.json
+  edgereel studio check game.wasm --par par.json --rules rules.json
   edgereel studio check game.wasm --par par.json --rounds 1e8 --floor 0.85 --report report.html
   edgereel studio check game.wasm --par par.json --budget 10m --checkpoint check.state
   edgereel studio check comet-spins@1.1.0 --cluster prod
@@ -69,10 +74,8 @@ func (k *Check) Do(ctx context.Context, out io.Writer, p *Progress) error {
 	if k.Rounds == 0 {
 		cfg.MaxRounds = gate.UnlimitedRounds
 	}
-	if k.Par != "" {
-		if cfg.PAR, err = readSheet(k.Par); err != nil {
-			return fmt.Errorf("read the PAR sheet: %w", err)
-		}
+	if cfg.PAR, err = k.sheet(ctx, file); err != nil {
+		return err
 	}
 	// People compare saved reports, so those must not depend on local paths.
 	repeat := repeater{k.Module, k.JSON || k.Report != ""}
@@ -101,6 +104,8 @@ func (k *Check) Do(ctx context.Context, out io.Writer, p *Progress) error {
 	}
 	switch {
 	case err != nil || r.Passed():
+	case r.Verdict == gate.Unproved && r.ContradictsRules():
+		return ErrPayTable
 	case r.Verdict == gate.Unproved:
 		return ErrUnproved
 	default:

@@ -30,8 +30,7 @@ var ErrNo = errors.New("the answer is no")
 // ErrNotYet means that a check printed its report, but needs a seed that is still sealed.
 var ErrNotYet = errors.New("cannot be verified yet")
 
-// ErrUnproved means that a check printed its report and found no fault, but lacks the
-// evidence to pass.
+// ErrUnproved means that a check printed its report, which has open points.
 var ErrUnproved = errors.New("not enough evidence to pass")
 
 // load loads a table game or a Wasm module from a file. A module gets its own

@@ -44,6 +44,7 @@ func TestTemplates_PayWhatTheirSheetsSay(t *testing.T) {
 			if err != nil || sheet.ID != "gem-fall" || len(sheet.Modes) != 2 {
 				t.Fatalf("%+v, %v", sheet, err)
 			}
+			expectTruePayTable(t, module, filepath.Join(dir, "par.json"), filepath.Join(dir, "rules.json"))
 			for i, mode := range sheet.Modes {
 				var out bytes.Buffer
 				var r SimulateReport
@@ -73,6 +74,7 @@ func TestLong_TemplatesPassTheCheck(t *testing.T) {
 			dir, module := buildTemplate(t, template)
 			var out bytes.Buffer
 			check := Check{Module: module, Par: filepath.Join(dir, "par.json"), Margin: gate.DefaultMarginRTP, Seed: 1}
+			check.Rules = filepath.Join(dir, "rules.json")
 			if err := check.Do(t.Context(), &out, &Progress{Out: io.Discard, Now: time.Now}); err != nil {
 				t.Errorf("%v\n%s", err, &out)
 			}

@@ -47,6 +47,11 @@ func ProveLimits() Limits {
 	return Limits{CPU: 30 * time.Minute, MemoryBytes: 3 << 30, Wall: 2 * time.Hour}
 }
 
+// payTableLimits returns the limits of a revision's comparison, which normally takes about a second.
+func payTableLimits() Limits {
+	return Limits{CPU: 2 * time.Minute, MemoryBytes: ProveLimits().MemoryBytes, Wall: 10 * time.Minute}
+}
+
 const (
 	// maxLine limits a line of the child's output. The report is the longest line.
 	maxLine = 64 << 20
@@ -97,7 +102,20 @@ func (c *Child) Admit(ctx context.Context, job Job) (*Admission, error) {
 func (c *Child) Prove(ctx context.Context, job Job, tell func(string, uint64, uint64)) (*gate.Report, error) {
 	limits := ProveLimits().withTable(job, booksTimePerMiB)
 	limits.CPU += job.Budget
-	last, err := c.run(ctx, PhaseProve, c.Proof.or(limits), job, tell)
+	return c.report(ctx, PhaseProve, c.Proof.or(limits), job, tell)
+}
+
+// ComparePayTable compares the pay table in a child process.
+func (c *Child) ComparePayTable(ctx context.Context, job Job) (*gate.Report, error) {
+	limits := payTableLimits().withTable(job, hashTimePerMiB)
+	return c.report(ctx, PhasePayTable, limits, job, func(string, uint64, uint64) {})
+}
+
+// report runs a phase whose result is a report.
+func (c *Child) report(
+	ctx context.Context, phase string, l Limits, job Job, tell func(string, uint64, uint64),
+) (*gate.Report, error) {
+	last, err := c.run(ctx, phase, l, job, tell)
 	if err != nil {
 		return nil, err
 	}
@@ -303,6 +321,9 @@ func (p *phaseRun) refuse(format string, args ...any) error {
 func (p *phaseRun) doing() string {
 	if p.phase == PhaseAdmit {
 		return "while being decoded, compiled and started"
+	}
+	if p.phase == PhasePayTable {
+		return "while its wins were compared with the pay table"
 	}
 	return fmt.Sprintf("in the stage %q of its check", p.stage)
 }

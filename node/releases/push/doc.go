@@ -9,7 +9,8 @@
 // not this package, decides who may push.
 //
 // The same module with another front end or other rules becomes a revision of its release,
-// without another check. Its PAR sheet may differ from the checked one only in the rules.
+// for which only the pay table is checked again. Its PAR sheet may differ from the checked
+// one only in the rules.
 //
 // # Concurrency
 //

@@ -18,6 +18,8 @@ type Gate interface {
 	// Prove runs the full release check. It calls the progress callback from a single
 	// goroutine. The callback's total is 0 if the size of a stage is unknown.
 	Prove(ctx context.Context, job Job, tell func(stage string, done, total uint64)) (*gate.Report, error)
+	// ComparePayTable runs only the part of the check that depends on the rules in the PAR sheet.
+	ComparePayTable(ctx context.Context, job Job) (*gate.Report, error)
 }
 
 // Kinds of games.

@@ -90,6 +90,16 @@ func (g *InProcess) Prove(ctx context.Context, job Job, tell func(stage string, 
 	})
 }
 
+// ComparePayTable compares the pay table in the job's PAR sheet with the module's wins.
+func (g *InProcess) ComparePayTable(ctx context.Context, job Job) (*gate.Report, error) {
+	wasm, file, err := g.load(ctx, job)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = file.Close() }() // only read
+	return gate.ComparePayTable(ctx, gate.Config{Wasm: wasm, Table: file, PAR: job.PAR})
+}
+
 // load reads the job's module or opens its table, and verifies the digest.
 func (g *InProcess) load(ctx context.Context, job Job) (wasm []byte, file *table.File, err error) {
 	var digest [32]byte

@@ -48,6 +48,7 @@ type pushed struct {
 	par                     []byte
 	verified                *dsse.Verified
 	admission               *Admission
+	hasPayTable             bool
 	rejected                bool
 	detached                bool // the caller left a check that continues
 }
@@ -140,7 +141,7 @@ func (p *pushed) begin(ctx context.Context) (*registry.Release, error) {
 		return nil, err
 	}
 	if p.revises(existing) {
-		return p.revise(ctx, existing)
+		return p.revise(ctx, existing, job)
 	}
 	if await := p.s.cfg.AwaitTables; await != nil && p.admission.Kind == KindTable {
 		if err := await(ctx, p.size); err != nil {

@@ -39,6 +39,8 @@ func public(k ed25519.PrivateKey) ed25519.PublicKey { return k.Public().(ed25519
 
 // ledger is the registry's own state machine without a group around it.
 type ledger struct {
+	rules int // of the next operations, if they are above registry.MinRules
+
 	mu    sync.Mutex
 	state *registry.State
 	ids   int
@@ -92,7 +94,7 @@ func (l *ledger) Submit(_ context.Context, op registry.Op) (registry.Result, err
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	op.Version = registry.MinRules
+	op.Version = max(registry.MinRules, l.rules)
 	next, res := l.state.Apply(&op)
 	close(l.changed)
 	l.state, l.changed = next, make(chan struct{})

@@ -19,7 +19,7 @@ func (p *pushed) finish(ctx context.Context, r *registry.Release) error {
 		last.Release.Review = review.OfRevision(state, r)
 		p.s.sheets().AddChanges(ctx, state, r, last.GetRelease().GetReview())
 		if !last.GetPassed() {
-			last.Failures = r.Open
+			last.Failures = last.GetRelease().GetReview().GetOpen()
 		}
 		return p.send.Send(last)
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"reflect"
+	"slices"
 
 	"github.com/edgereel/edgereel/api"
 	"github.com/edgereel/edgereel/node/registry"
@@ -20,19 +21,30 @@ func (p *pushed) revises(r *registry.Release) bool {
 }
 
 // revise records the admitted files as a revision of a release, and returns that revision.
-func (p *pushed) revise(ctx context.Context, release *registry.Release) (*registry.Release, error) {
+func (p *pushed) revise(ctx context.Context, release *registry.Release, job Job) (*registry.Release, error) {
 	var open []string
+	var payTable *registry.PayTableFindings
 	var err error
 	p.withProgress(ctx, "revision", func(ctx context.Context, _ func(string, uint64, uint64)) {
-		open, err = p.compareWith(ctx, release)
+		if open, err = p.compareWith(ctx, release); err == nil {
+			payTable, err = p.comparePayTable(ctx, job)
+		}
 	})
 	if err != nil {
 		return nil, err
+	}
+	if payTable != nil && len(payTable.Open) > 0 {
+		// An open point needs review under any rules. Reviews find the other points again if they are cut.
+		open = slices.Insert(open, 0, payTable.Open[0])
+		open = open[:min(len(open), registry.MaxOpenPoints)]
 	}
 	revise := &registry.Revise{
 		Game: release.Game, Version: release.Version, Module: release.Module, KeyID: p.verified.KeyID,
 		Envelope: registry.Digest(p.envelope), ParSheet: registry.Digest(p.sheet), FrontEnd: registry.Digest(p.frontEnd), Open: open,
 		Against: release.InForce().Version,
+	}
+	if p.s.cfg.Registry.State().RecordsPayTables() {
+		revise.PayTable = payTable
 	}
 	_, err = p.s.cfg.Registry.Submit(ctx, registry.Op{Actor: p.caller.Holder, Person: p.req.GetPerson(), Revise: revise})
 	// If the revision exists, another node has just recorded the same push.

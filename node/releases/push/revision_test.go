@@ -13,6 +13,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/node/releases/push"
+	"github.com/edgereel/edgereel/testkit/tier"
 	"github.com/edgereel/edgereel/web/gamerules"
 )
 
@@ -68,4 +69,56 @@ func TestPush_RevisesRulesWithoutACheck(t *testing.T) {
 			t.Errorf("%d files remain after the rejection, want %d", s.stored(), kept)
 		}
 	})
+}
+
+// The release's report says nothing about its pay table, like those of v0.9.0. Until the registry's rules
+// are activated, a revision has no room for all its findings.
+func TestPush_ComparesThePayTableOfARevision(t *testing.T) {
+	tier.CI(t)
+	for _, activated := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			s := newStand(t, func(cfg *push.Config) { cfg.Gate = &quick{} })
+			if activated {
+				s.ledger.rules = int(registry.SupportedRules())
+			}
+			rules, err := os.ReadFile("../../../games/comet-spins/rules.json")
+			if err != nil {
+				t.Fatal(err)
+			}
+			sheet, err := gamerules.AddToSheet(s.par, rules)
+			if err != nil {
+				t.Fatal(err)
+			}
+			pushWith := func(oldAndNew ...string) *edgereelv1.Release {
+				t.Helper()
+				s.par = []byte(strings.NewReplacer(oldAndNew...).Replace(string(sheet)))
+				out := &stream{}
+				if err := s.push.Push(t.Context(), s.request(s.sign(s.statement(), studioKey)), out); err != nil {
+					t.Fatal(err)
+				}
+				return out.last().GetRelease()
+			}
+			has := func(sentences []string, part string) bool {
+				return strings.Contains(strings.Join(sentences, "\n"), part)
+			}
+			const prize, wrongPrize = `"3", "win_x": "0.5"`, `"3", "win_x": "1.5"`
+			if r := pushWith(prize, wrongPrize); !has(r.GetReview().GetWarnings(), "no comparison of the pay table") {
+				t.Errorf("the release has the review %v", r.GetReview())
+			}
+
+			reworded := pushWith(prize, wrongPrize, "How to win", "Winning")
+			open := reworded.GetReview().GetOpen()
+			if reworded.GetState() != "needs_review" || len(open) != 1 || !has(open, "--repeat base,") ||
+				!has(open, `promise 1.5 times the stake for 3 of "rock", but the game pays 0.5`) {
+				t.Errorf("a revision that keeps the wrong prize is %s with %q", reworded.GetState(), open)
+			}
+
+			corrected := pushWith().GetReview()
+			if has(corrected.GetOpen(), "the rules promise") ||
+				has(corrected.GetShown(), "confirm 26 of the pay table's 26 prizes") != activated ||
+				has(corrected.GetWarnings(), "no comparison of the pay table") == activated {
+				t.Errorf("with activation %t, the corrected rules have the review %v", activated, corrected)
+			}
+		})
+	}
 }

@@ -16,6 +16,8 @@ const ChildVersion = 2
 const (
 	PhaseAdmit = "admit"
 	PhaseProve = "prove"
+	// PhasePayTable takes the place of PhaseProve for a revision.
+	PhasePayTable = "pay-table"
 )
 
 // MaxModuleBytes is the largest module file that a child process reads. Loading the
@@ -56,7 +58,7 @@ type ChildLine struct {
 
 	// Admission is the result of the admission phase.
 	Admission *Admission `json:"admission,omitempty"`
-	// Report is the result of the proof phase.
+	// Report is the result of the other phases.
 	Report json.RawMessage `json:"report,omitempty"`
 	// Refused describes an error caused by the module, and Failed an error caused by
 	// the machine.

@@ -52,9 +52,14 @@ func (s Sheets) Read(ctx context.Context, file registry.Digest) (sheet *gate.PAR
 
 // AddChanges adds to the review of a release or revision how its rules differ from those that it
 // replaces. They are compared on every call, so the registry stores no text and the result is current.
+// It also warns if their pay table has not been compared with the module.
 func (s Sheets) AddChanges(ctx context.Context, state *registry.State, r *registry.Release, m *edgereelv1.ReleaseReview) {
+	if r.Phase == registry.Rejected { // nodes delete rejected files
+		return
+	}
+	s.warnIfNotCompared(ctx, r, m)
 	before := predecessor(state, r)
-	if before == nil || r.Phase == registry.Rejected { // nodes delete rejected files
+	if before == nil {
 		return
 	}
 	rules, err := s.compare(ctx, before.ParSheet, r.InForce().ParSheet)
@@ -79,7 +84,7 @@ func (s Sheets) AddChanges(ctx context.Context, state *registry.State, r *regist
 		open = slices.Insert(open, 0, fmt.Sprintf("the revision was compared with %s, but players now get %s", state.ComparedWith(r).Version, before.Version))
 	}
 	if len(open) > 0 {
-		m.Open = open
+		m.Open = withMismatches(r, open)
 	}
 }
 

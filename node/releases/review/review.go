@@ -42,6 +42,9 @@ func Of(g *registry.Game, r *registry.Release, report *gate.Report) *edgereelv1.
 		case gate.Warn:
 			m.Warnings = append(m.Warnings, sentence(c))
 		default:
+			if c.IsOfPayTable() {
+				m.Shown = append(m.Shown, sentence(c))
+			}
 		}
 	}
 	usual, _ := strconv.ParseFloat(gate.DefaultMarginRTP, 64)

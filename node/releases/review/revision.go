@@ -2,6 +2,7 @@ package review
 
 import (
 	"fmt"
+	"slices"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/node/registry"
@@ -11,7 +12,9 @@ import (
 // OfRevision returns what an approver needs to know about a revision, as far as the registry
 // tells. [Sheets.AddChanges] completes it.
 func OfRevision(state *registry.State, r *registry.Release) *edgereelv1.ReleaseReview {
-	m := &edgereelv1.ReleaseReview{Summary: fmt.Sprintf("the module and its declared figures are those of %s, whose report still applies", r.Revises()), Open: r.Open}
+	m := &edgereelv1.ReleaseReview{Summary: fmt.Sprintf("the module and its declared figures are those of %s, whose report still applies", r.Revises())}
+	m.Open = withMismatches(r, r.Open)
+	m.Warnings = slices.Clone(payTableOf(r).Warnings)
 	before := predecessor(state, r)
 	if r.FrontEnd != before.FrontEnd {
 		m.Shown = append(m.Shown, "the front end differs from that of "+before.Version)
@@ -19,6 +22,7 @@ func OfRevision(state *registry.State, r *registry.Release) *edgereelv1.ReleaseR
 	if r.ParSheet != before.ParSheet {
 		m.Shown = append(m.Shown, "the file with the rules differs from that of "+before.Version)
 	}
+	m.Shown = append(m.Shown, payTableOf(r).Shown...)
 	return m
 }
 

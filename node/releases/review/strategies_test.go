@@ -23,7 +23,8 @@ func TestOf_ShowsTheRangeOverStrategies(t *testing.T) {
 			t.Fatal(err)
 		}
 		shown := review.Of(&registry.Game{}, &registry.Release{}, report).GetShown()
-		if len(shown) != 2 || !strings.Contains(shown[1], "returns 0.9600 to ") || !strings.Contains(shown[1], basis) {
+		if len(shown) != 3 || !strings.Contains(shown[2], "no pay table was compared") ||
+			!strings.Contains(shown[1], "returns 0.9600 to ") || !strings.Contains(shown[1], basis) {
 			t.Errorf("the summary is %q, want a range and %q", shown, basis)
 		}
 	}

@@ -59,6 +59,11 @@ func reason(r *gate.Report) string {
 	if failures := Failures(r); len(failures) > 0 {
 		text += "; " + failures[0]
 	}
+	return shorten(text)
+}
+
+// shorten cuts a text to what the registry accepts.
+func shorten(text string) string {
 	if len(text) > maxReasonBytes {
 		text = strings.ToValidUTF8(text[:maxReasonBytes-3], "") + "..."
 	}
@@ -83,10 +88,22 @@ func sentence(c gate.Result) string {
 	if c.Mode != "" {
 		c.Name += ", mode " + c.Mode
 	}
+	if c.IsOfPayTable() && c.Repeat != "" {
+		c.Detail += "; " + repeatHint(c)
+	}
 	return strings.Map(func(r rune) rune {
 		if unicode.IsControl(r) {
 			return ' '
 		}
 		return r
 	}, c.Name+": "+c.Detail)
+}
+
+// repeatHint says how to see the round of a check, in words that fit into the registry beside its detail.
+func repeatHint(c gate.Result) string {
+	hint := "to repeat the round: " + c.Repeat
+	if len(c.Name+": "+c.Detail+"; "+hint) > maxReasonBytes {
+		return "edgereel studio check --rules prints the round"
+	}
+	return hint
 }
