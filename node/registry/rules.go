@@ -73,6 +73,10 @@ func SupportedRules() uint32 { return newestRules }
 // Rules returns the version of the active rules.
 func (s *State) Rules() uint32 { return uint32(s.rules) }
 
+// Switched reports whether the cluster has switched its draws and its cap rule. The activation that
+// does so also chooses the approvals.
+func (s *State) Switched() bool { return s.rules >= switchRules }
+
 // Replaying reports whether this is a copy that is empty, or has not reached the rules that every
 // serving registry follows. Nothing may be concluded from what it lacks.
 func (s *State) Replaying() bool { return s.rules < MinRules }

@@ -52,7 +52,7 @@ func (h *Hold) held() bool {
 // the nodes were restarted without `cluster upgrade`.
 func (h *Hold) awaitsChoice() bool {
 	return h.Groups.Load() != nil && !h.released.Load() && !h.IsNew() && h.ApprovalsUnchosen() &&
-		!h.Registry().Activated() && h.presentVersion() <= lastVersionWithoutChoice
+		!h.Registry().Switched() && h.presentVersion() <= lastVersionWithoutChoice
 }
 
 // awaitsAcceptance leaves the registry's newest rules to `cluster activate`, which first shows the

@@ -50,18 +50,19 @@ func TestHold_WhatANodeAllows(t *testing.T) {
 		version         uint8
 		rules           uint32
 	}{
-		"no hold":                     {state: registryAfter(t, 8), version: 12, rules: 9},
+		"no hold":                     {state: registryAfter(t, 8), version: 13, rules: 10},
 		"a hold":                      {state: registryAfter(t, 8), requests: requests{held}, version: 11, rules: 8},
 		"a hold below the floor":      {state: registryAfter(t, 6), requests: requests{held}, version: 11, rules: 8},
 		"unchosen approvals":          {state: registryAfter(t, 6), unchosen: true, version: 11, rules: 8},
-		"unchosen, but released":      {state: registryAfter(t, 8), unchosen: true, requests: requests{released}, version: 12, rules: 9},
-		"unchosen, but activated":     {state: registryAfter(t, 9), unchosen: true, version: 12, rules: 9},
-		"unchosen in a new cluster":   {state: registry.NewState(), unchosen: true, isNew: true, version: 12, rules: 9},
-		"no RTP falls":                {state: registryAfter(t, 8, tiers[0]), version: 12, rules: 9},
-		"an RTP falls":                {state: registryAfter(t, 8, tiers...), version: 12, rules: 8},
-		"the command of v0.8.0":       {state: registryAfter(t, 8, tiers...), requests: requests{held, released}, version: 12, rules: 8},
-		"a lower RTP is accepted":     {state: registryAfter(t, 8, tiers...), requests: requests{held, accepted}, version: 12, rules: 9},
-		"a hold ends that acceptance": {state: registryAfter(t, 8, tiers...), requests: requests{accepted, held, released}, version: 12, rules: 8},
+		"unchosen, but released":      {state: registryAfter(t, 8), unchosen: true, requests: requests{released}, version: 13, rules: 10},
+		"unchosen, but activated":     {state: registryAfter(t, 9), unchosen: true, version: 13, rules: 10},
+		"unchosen in a new cluster":   {state: registry.NewState(), unchosen: true, isNew: true, version: 13, rules: 10},
+		"switched by v0.9.0":          {state: registryAfter(t, 9, tiers...), version: 13, rules: 10},
+		"no RTP falls":                {state: registryAfter(t, 8, tiers[0]), version: 13, rules: 10},
+		"an RTP falls":                {state: registryAfter(t, 8, tiers...), version: 13, rules: 8},
+		"the command of v0.8.0":       {state: registryAfter(t, 8, tiers...), requests: requests{held, released}, version: 13, rules: 8},
+		"a lower RTP is accepted":     {state: registryAfter(t, 8, tiers...), requests: requests{held, accepted}, version: 13, rules: 10},
+		"a hold ends that acceptance": {state: registryAfter(t, 8, tiers...), requests: requests{accepted, held, released}, version: 13, rules: 8},
 	} {
 		h := &Hold{
 			DataDir: t.TempDir(), Groups: &atomic.Pointer[[]*consensus.Group]{}, Registry: func() *registry.State { return test.state },
