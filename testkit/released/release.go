@@ -18,6 +18,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/edgereel/edgereel/internal/filelock"
 )
 
 // Release is a published version of Edgereel.
@@ -62,19 +64,28 @@ func Each(t *testing.T, test func(*testing.T, Release)) {
 // Since runs test as a subtest for first and every later release.
 func Since(t *testing.T, first Release, test func(*testing.T, Release)) {
 	t.Helper()
-	for _, r := range All[slices.Index(All, first):] {
+	InTurn(t, From(first), test)
+}
+
+// From returns first and every later release.
+func From(first Release) []Release { return slices.Clone(All[slices.Index(All, first):]) }
+
+// InTurn runs test as a subtest for each of the releases.
+func InTurn(t *testing.T, releases []Release, test func(*testing.T, Release)) {
+	t.Helper()
+	for _, r := range releases {
 		t.Run(r.String(), func(t *testing.T) { test(t, r) })
 	}
 }
 
-// Together is like Since, but runs two subtests for each CPU at once, which is twice what t.Parallel
+// Together is like InTurn, but runs two subtests for each CPU at once, which is twice what t.Parallel
 // allows. It is for real-time clusters, which wait about half of the time. Neither the caller nor
 // the subtests should call t.Parallel, so that this load does not disturb other tests.
-func Together(t *testing.T, first Release, test func(*testing.T, Release)) {
+func Together(t *testing.T, releases []Release, test func(*testing.T, Release)) {
 	t.Helper()
 	var subtests sync.WaitGroup
 	running := make(chan struct{}, 2*runtime.GOMAXPROCS(0))
-	for _, r := range slices.Backward(All[slices.Index(All, first):]) { // later releases take longer
+	for _, r := range slices.Backward(releases) { // later releases take longer
 		running <- struct{}{}
 		subtests.Go(func() {
 			defer func() { <-running }()
@@ -87,9 +98,7 @@ func Together(t *testing.T, first Release, test func(*testing.T, Release)) {
 // Older is like Since, but leaves out the latest release.
 func Older(t *testing.T, first Release, test func(*testing.T, Release)) {
 	t.Helper()
-	for _, r := range All[slices.Index(All, first) : len(All)-1] {
-		t.Run(r.String(), func(t *testing.T) { test(t, r) })
-	}
+	InTurn(t, All[slices.Index(All, first):len(All)-1], test)
 }
 
 // Program returns the path of the release's edgereel binary.
@@ -152,8 +161,8 @@ func (r Release) Source(t *testing.T) string {
 	})
 }
 
-// cached returns the path of a cache entry, calling create if it is missing. The
-// entry is renamed into place, so concurrent test processes never see part of one.
+// cached returns the path of a cache entry, calling create if it is missing. Concurrent tests
+// wait for the one that creates it. It is renamed into place, so an interruption leaves no part of it.
 // Only the long tier may use the source and the programs of an older release.
 func (r Release) cached(t *testing.T, name string, create func(path string)) string {
 	t.Helper()
@@ -166,11 +175,12 @@ func (r Release) cached(t *testing.T, name string, create func(path string)) str
 	}
 	dir := filepath.Join(cache, "edgereel-test", r.Commit+"-"+runtime.GOOS+"-"+runtime.GOARCH)
 	path := filepath.Join(dir, name)
-	if _, err := os.Stat(path); err == nil {
-		return path
-	}
 	if err := os.MkdirAll(dir, 0o750); err != nil {
 		t.Fatal(err)
+	}
+	defer lock(t, path+".lock")()
+	if _, err := os.Stat(path); err == nil {
+		return path
 	}
 	staging, err := os.MkdirTemp(dir, "staging") //nolint:usetesting // a rename cannot cross file systems
 	if err != nil {
@@ -182,6 +192,23 @@ func (r Release) cached(t *testing.T, name string, create func(path string)) str
 		t.Fatal(err)
 	}
 	return path
+}
+
+// lock waits for an exclusive lock on a file, which it creates.
+func lock(t *testing.T, path string) (unlock func()) {
+	t.Helper()
+	file, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR, 0o600)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := filelock.Lock(file); err != nil {
+		t.Fatal(errors.Join(err, file.Close()))
+	}
+	return func() {
+		if err := errors.Join(filelock.Unlock(file), file.Close()); err != nil {
+			t.Error(err)
+		}
+	}
 }
 
 func run(t *testing.T, name string, args ...string) string {

@@ -22,7 +22,7 @@ import (
 // moreOptions is Go source for further fields of node.Options.
 func programWithClock(t *testing.T, moreOptions string) string {
 	t.Helper()
-	return released.Latest().PatchedProgram(t, "cmd/edgereel/internal/nodecmd/nodecmd.go", "node.Options{", `node.Options{Now: func() time.Time {
+	return released.Latest().PatchedProgram(t, "cmd/internal/nodecmd/nodecmd.go", "node.Options{", `node.Options{Now: func() time.Time {
 		text, _ := os.ReadFile(os.Getenv("CLOCK_FILE"))
 		ago, _ := time.ParseDuration(string(text))
 		return time.Now().Add(-ago)

@@ -16,7 +16,7 @@ import (
 	"github.com/edgereel/edgereel/testkit/unitgame"
 )
 
-// featureCalls leave the state that v0.3.0 to v0.8.0 introduced in a cluster, except for areas.
+// featureCalls leave the state that v0.3.0 to v0.9.0 introduced in a cluster, except for areas.
 // Each must succeed.
 var featureCalls = []question{
 	// A second brand with a profile, a catalogue and an access policy.
@@ -49,6 +49,10 @@ var featureCalls = []question{
 	{call: "OperatorService/BlockPlayer", as: "nova", body: `{"player":"dora","key":"block-1","block_id":"aml-7","freeze_money":true,"person":"ann","reason":"source of funds"}`},
 	{call: "OperatorService/BlockPlayer", as: "nova", body: `{"player":"dora","key":"block-2","block_id":"case-8","self_exclusion":true,"until_ms":4070908800000,"person":"ann","reason":"request"}`},
 	{call: "OperatorService/BlockPlayer", as: "nova", body: `{"player":"erik","key":"block-3","self_exclusion":true,"person":"ann","reason":"register"}`},
+
+	// A block that was lifted. The records keep both requests.
+	{call: "OperatorService/BlockPlayer", as: "nova", body: `{"player":"dora","key":"block-4","block_id":"kyc-9","person":"ann","reason":"documents"}`},
+	{call: "OperatorService/UnblockPlayer", as: "nova", body: `{"player":"dora","key":"unblock-4","block_id":"kyc-9","person":"ann","reason":"received"}`},
 
 	// An added currency, a correction, a stake cap, a narrow token and an erased player.
 	{call: "BrandService/SetBrand", body: `{"operator":"demo","currencies":[{"currency":"GOLD","exponent":4,"min_stake_minor":10,"max_stake_minor":50000}],"reason":"coins"}`},
@@ -140,6 +144,7 @@ func storedReads(wallets []string) []question {
 		{call: "PromotionService/ListFreeRounds", as: "nova", body: `{"wallet":"$limited"}`},
 		{call: "ProtectionService/ListBlocks", as: "nova", body: `{"player":"dora"}`},
 		{call: "ProtectionService/ListBlocks", as: "nova", body: `{"player":"erik"}`},
+		{call: "ProtectionService/ListBlocks", as: "nova", body: `{"wallet":"$limited"}`},
 		{call: "OperatorService/Withdraw", as: "nova", body: `{"wallet":"$blocked","transaction_id":"out-1","amount_minor":1,"currency":"GBP"}`},
 	}
 	for brand, ids := range map[string][]string{"luna": {"$lucky"}, "nova": {"$limited", "$blocked", "$erased"}, "demo": append([]string{"$carrying", "$busy", "$corrected"}, wallets...)} {

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/edgereel/edgereel/testkit/released"
+	"github.com/edgereel/edgereel/testkit/tier"
 )
 
 // storedData is the directory with the backup, archives and sinks that a release wrote. The
@@ -23,6 +24,14 @@ func (d storedData) part(name string) string { return filepath.Join(string(d), n
 // storedBy returns the data that a release wrote.
 func storedBy(r released.Release) storedData {
 	return storedData(fmt.Sprint("testdata/folders/ledger-", r.LedgerVersion))
+}
+
+// startedReleases returns the releases on whose stored data a test starts clusters. In the long tier,
+// those are the oldest that has such data and every later one. Otherwise they are the oldest, the special
+// ones and the latest, and TestReleased_WithoutACluster opens the data of the others.
+func startedReleases(oldest released.Release, special ...released.Release) []released.Release {
+	sample := slices.Concat([]released.Release{oldest}, special, []released.Release{released.Latest()})
+	return tier.Size(slices.Compact(sample), released.From(oldest))
 }
 
 // keptRead is a call that changes nothing, with the response that a release gave.

@@ -162,12 +162,9 @@ func (c *cluster) views(wallets []string) []walletView {
 func TestOpensEarlierFolders(t *testing.T) {
 	tier.CI(t)
 	program(t)
-	released.Together(t, released.V010, func(t *testing.T, r released.Release) {
-		tarballs, err := filepath.Glob(string(storedBy(r)) + ".tar.*")
-		if err != nil || len(tarballs) != 1 {
-			t.Fatalf("the release has the tarballs %q: %v", tarballs, err)
-		}
-		dir, k := unpackFolder(t, tarballs[0])
+	// The jackpots of v0.5.0 and v0.6.0 have cap rules of their own.
+	released.Together(t, startedReleases(released.V010, released.V050, released.V060), func(t *testing.T, r released.Release) {
+		dir, k := unpackFolder(t, storedFolder(t, r))
 		if r == released.V050 {
 			k.forgetCapRule()
 		}
@@ -202,6 +199,16 @@ func TestOpensEarlierFolders(t *testing.T) {
 		}
 		c.stop()
 	})
+}
+
+// storedFolder returns the tarball of a release's data directory, however it is compressed.
+func storedFolder(t *testing.T, r released.Release) string {
+	t.Helper()
+	tarballs, err := filepath.Glob(string(storedBy(r)) + ".tar.*")
+	if err != nil || len(tarballs) != 1 {
+		t.Fatalf("the release has the tarballs %q: %v", tarballs, err)
+	}
+	return tarballs[0]
 }
 
 // unpackFolder unpacks a data directory, and returns its path and what it must contain.

@@ -37,10 +37,11 @@ func newStoredData(t *testing.T) storedData {
 // report databases for later builds to open; see testdata/folders/README.md.
 func TestWriteFolder(t *testing.T) {
 	stored, dir := newStoredData(t), t.TempDir()
-	if err := os.Mkdir(filepath.Join(dir, sandboxDir), 0o700); err != nil { // dev then runs its sandbox wallet
+	startClusterOf(t, released.Latest().Program(t), dir, nil, "--shards", "3").stop() // the flag leaves slots for added shards
+	if err := os.Mkdir(filepath.Join(dir, sandboxDir), 0o700); err != nil {           // dev then runs its sandbox wallet
 		t.Fatal(err)
 	}
-	c := startClusterOf(t, released.Latest().Program(t), dir, nil, "--shards", "3") // the flag leaves slots for added shards
+	c := startClusterOf(t, released.Latest().Program(t), dir, nil)
 	a := &asker{c: c, players: map[string]*client.Player{}}
 	var k kept
 	ask := func(kind, player, wallet string, m proto.Message) json.RawMessage {

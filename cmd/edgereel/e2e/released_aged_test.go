@@ -92,7 +92,7 @@ func (s agedState) forgetPrunedFounder() {
 // data directories and archives, and then from its backup.
 func TestReleased_AgedCluster(t *testing.T) {
 	tier.CI(t)
-	released.Together(t, released.V040, func(t *testing.T, r released.Release) {
+	released.Together(t, startedReleases(released.V040), func(t *testing.T, r released.Release) {
 		t.Run("restarted", func(t *testing.T) {
 			h := planHosts(t, program(t), "aged")
 			state := unpackAged(t, r, h.dir)
@@ -195,6 +195,7 @@ func (h *hosts) prepareAged(recipient string, archives map[string]config.Archive
 		cfg := &plan.Nodes[i].Config
 		cfg.Operators = append(slices.Clone(cfg.Operators), config.Operator{ID: "nova", Jurisdiction: "demo"})
 		cfg.Storage.Archive = archives[n.Node]
+		cfg.Approvals = config.ApprovalsByName
 	}
 	h.prepareStored(plan, recipient, from)
 }

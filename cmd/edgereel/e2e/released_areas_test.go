@@ -55,7 +55,7 @@ func (s areasState) holdJackpots() {
 // the time at which it stopped, and then from its backup at today's time.
 func TestReleased_Areas(t *testing.T) {
 	tier.CI(t)
-	released.Since(t, released.V070, func(t *testing.T, r released.Release) {
+	released.InTurn(t, startedReleases(released.V070), func(t *testing.T, r released.Release) {
 		t.Run("restarted", func(t *testing.T) {
 			h := planAreas(t, program(t), "areas")
 			state := unpackAreas(t, r, h.dir)

@@ -12,10 +12,10 @@ import (
 	"github.com/edgereel/edgereel/testkit/tier"
 )
 
-// TestReleased_Backup restores each release's backup as the release left it.
+// TestReleased_Backup restores a release's backup as the release left it.
 func TestReleased_Backup(t *testing.T) {
 	tier.CI(t)
-	released.Together(t, released.V030, func(t *testing.T, r released.Release) {
+	released.Together(t, startedReleases(released.V030), func(t *testing.T, r released.Release) {
 		dir, k := unpackWithBackup(t, r)
 		if !r.Before(released.V040) { // before the restore, which replaces these clusters
 			planHosts(t, program(t), "reader").expectLineage(dir, k.Lineage)

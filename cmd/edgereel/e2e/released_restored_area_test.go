@@ -65,7 +65,7 @@ func (s restoredAreaState) forgetTokenGenerations() {
 // first start, after it, and from the backup, which has a gap there.
 func TestReleased_RestoredArea(t *testing.T) {
 	tier.CI(t)
-	released.Since(t, released.V080, func(t *testing.T, r released.Release) {
+	released.InTurn(t, startedReleases(released.V080), func(t *testing.T, r released.Release) {
 		dir := t.TempDir()
 		unpack(t, storedBy(r).part("restored-area"), dir)
 		state := released.Read[restoredAreaState](t, filepath.Join(dir, "kept.json"))

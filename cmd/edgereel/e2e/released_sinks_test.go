@@ -44,7 +44,7 @@ var tablesV050 = []string{"daily_corrections", "jackpot_prizes", "daily_jackpots
 // directory of a release. PostgreSQL serves the cluster's reports.
 func TestReleased_Sinks(t *testing.T) {
 	tier.CI(t)
-	released.Together(t, released.V030, func(t *testing.T, r released.Release) {
+	released.Together(t, startedReleases(released.V030), func(t *testing.T, r released.Release) {
 		postgres, sqlite, lake := unpackSinks(t, r)
 		continueSinks(t, r, postgres, sqlite, lake)
 	})
@@ -116,10 +116,7 @@ func continueSinks(t *testing.T, r released.Release, serving, other storedDataba
 	}
 	s.awaitSchema(other.source)
 	for _, d := range []storedDatabase{serving, other} {
-		for query, want := range d.rows {
-			_, rows := queryDatabase(t, d.db, query)
-			expectNoDifferences(t, query, missingFrom(rows, want))
-		}
+		d.expectRows(t)
 		d.expectCorrections(t, r)
 	}
 	s.ok(s.run("play", "--game", "harbor-lines", "--rounds", "9", "--players", "3"))
@@ -128,6 +125,15 @@ func continueSinks(t *testing.T, r released.Release, serving, other storedDataba
 	s.expectSameAsRebuilt(newLake, serving.source, other.source)
 	service.end(t, syscall.SIGTERM)
 	s.expectParquet(r, storedLake, newLake)
+}
+
+// expectRows checks that every row that the release left is unchanged.
+func (d storedDatabase) expectRows(t *testing.T) {
+	t.Helper()
+	for query, want := range d.rows {
+		_, rows := queryDatabase(t, d.db, query)
+		expectNoDifferences(t, query, missingFrom(rows, want))
+	}
 }
 
 // expectCorrections checks that the migration has split the corrections of the stored cluster.
