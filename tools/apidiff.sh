@@ -5,18 +5,7 @@ cd "$(dirname "$0")/.."
 
 PUBLIC=(client api/edgereel/v1 sdk/go)
 # The deliberate breaks since the latest release, as this script prints them. Each needs an upgrade step.
-ACCEPTED=(
-	# The activation always switches the draw algorithm and the cap rule.
-	'client: (*NodeCaller).SwitchCaps: removed'
-	'client: (*NodeCaller).SwitchDraws: removed'
-	'api/edgereel/v1: (*HoldRequest).GetCapRule: removed'
-	'api/edgereel/v1: (*HoldRequest).GetDrawAlgorithm: removed'
-	'api/edgereel/v1: HoldRequest.CapRule: removed'
-	'api/edgereel/v1: HoldRequest.DrawAlgorithm: removed'
-	# Only nodes exchange this message, and only those older than v0.8.0 read the field.
-	'api/edgereel/v1: (*RegistryStateReply).GetState: removed'
-	'api/edgereel/v1: RegistryStateReply.State: removed'
-)
+ACCEPTED=()
 
 commit=$(sed -n 's/.* = Release{.*Commit: "\([0-9a-f]*\)".*/\1/p' testkit/released/release.go | tail -n 1)
 if ! git cat-file -e "$commit^{commit}"; then

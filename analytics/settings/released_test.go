@@ -14,11 +14,11 @@ import (
 	"encoding/json"
 	"os"
 
-	"github.com/edgereel/edgereel/internal/analytics/settings"
+	"github.com/edgereel/edgereel/analytics/settings"
 )
 
 func main() {
-	f, err := Load(os.Args[1])
+	f, err := settings.Load(os.Args[1])
 	if err != nil {
 		panic(err)
 	}

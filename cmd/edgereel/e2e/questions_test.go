@@ -139,10 +139,8 @@ var releasedQuestions = []question{
 	{call: "LobbyService/GetModule", as: "player", body: `{"digest":"2cf24dba5fb0a30e26e83b2ac5b9e29e1b161e5c1fa7425e73043362938b9824"}`},
 
 	// Tokens, invitations and upgrades.
-	{
-		call: "TrustService/IssueToken", body: `{"holder":"ann","roles":["auditor"],"ttl_seconds":3600,"person":"ben","reason":"test"}`, keep: map[string]string{"auditor": "answer.token"},
-		addedFields: `"all_brands":true`, // a mistyped brand must not get a token that reads every brand
-	},
+	{call: "TrustService/IssueToken", body: `{"holder":"ann","roles":["auditor"],"ttl_seconds":3600,"person":"ben","reason":"test"}`},
+	{call: "TrustService/IssueToken", body: `{"holder":"ann","roles":["auditor"],"all_brands":true,"ttl_seconds":3600,"person":"ben","reason":"test"}`, keep: map[string]string{"auditor": "answer.token"}},
 	{call: "TrustService/Login", as: "auditor", body: `{}`},
 	{call: "TrustService/GetTrust", as: "auditor", body: `{}`},
 	{call: "TrustService/Rotate", as: "auditor", body: `{"kind":"seeds"}`},
@@ -327,24 +325,21 @@ var releasedQuestions = []question{
 	{run: "studio show lantern-pick@1.0.0+r1 --json"},
 	{run: "studio try $games/harbor-lines/harbor-lines.wasm --repeat base,100,spin:5.5.5.5.5 --json"},
 
-	// A list of blocks, profiles, and the switches, which change nothing in a new cluster.
+	// A list of blocks, and profiles.
 	{call: "OperatorService/BlockPlayer", as: "luna", body: `{"players":["007","nobody"],"key":"list-1","self_exclusion":true,"allow_unknown_player":true,"person":"ann","reason":"test"}`},
 	{call: "ProfilingService/CollectProfiles", body: `{"cpu_ms":0}`},
-	{call: "UpgradeService/Hold", body: `{"draw_algorithm":2}`},
-	{call: "UpgradeService/Hold", body: `{"cap_rule":2}`},
-	{run: "cluster activate --draw-algorithm 2 --cap-rule 2"},
 
 	// Display names stay unless a request removes them.
 	{call: "BrandService/SetBrand", body: strings.Replace(namedTiers, `"display_name":"`+cappedTierName+`",`, "", 1)},
 	{call: "BrandService/ListJackpots", body: `{"operator":"luna"}`, until: cappedTierName},
 	{call: "BrandService/SetBrand", body: strings.NewReplacer(`"display_name":"`+cappedTierName+`",`, "", `"jackpots":{`, `"jackpots":{"remove_display_names":true,`).Replace(namedTiers)},
 
-	// A sign-out of one wallet, all violations, and cap rule 3, which a new cluster already has.
+	// A sign-out of one wallet, all violations, and an activation, which changes nothing in a new cluster.
 	{call: "ProtectionService/SignOut", as: "luna", body: `{"wallet":"$sixth","key":"leave-2","reason":"test"}`},
 	{run: "player sign-out --wallet $funded --reason test --json"},
 	{run: "ledger verify --all"},
-	{call: "UpgradeService/Hold", body: `{"cap_rule":3}`},
-	{run: "cluster activate --cap-rule 3"},
+	{call: "UpgradeService/Hold", body: `{"accepts_lower_rtp":true}`},
+	{run: "cluster activate"},
 
 	// An area. The wallets of a brand that is created there need no home region.
 	{call: "PlacementService/PlanRebalance", body: `{"goal":{"areas":[{"name":"world","regions":["eu-west","us-east","ap-south"]}]}}`},
@@ -368,13 +363,33 @@ var releasedQuestions = []question{
 	{run: "operator set demo-seamless --frame-origin * --reason test --json"},
 	{call: "OperatorService/LookUpTransaction", as: "casino", body: `{"wallet":"$fifth","transaction_id":"5f0c2b8a8b7d663d33639ba1b41011ae"}`},
 
-	// The state of the areas, and a preview of the cap rule.
+	// The state of the areas, and a preview of the activation.
 	{call: "ClusterService/Status", body: `{}`},
 	{run: "cluster status --json"},
-	{run: "cluster activate --cap-rule 3 --dry-run --json"},
+	{run: "cluster activate --dry-run --json"},
 
 	// A page of releases, and a game from a template.
 	{call: "StudioService/ListReleases", body: `{"page_releases":1}`, keep: map[string]string{"next_game": "answer.nextGame"}},
 	{call: "StudioService/ListReleases", body: `{"page_releases":1,"from_game":"$next_game"}`},
 	{run: "studio init gem-fall --lang rust --template cluster --json"},
+	{run: "studio init coin-lake --lang rust --template hold --json"},
+
+	// A pin that is removed only by its name.
+	{call: "BrandService/SetBrand", body: `{"operator":"luna","catalogue":{"games":[{"game":"comet-spins"},{"game":"harbor-lines"}]},"reason":"test"}`},
+	{call: "BrandService/SetBrand", body: `{"operator":"luna","catalogue":{"games":[{"game":"comet-spins"},{"game":"harbor-lines"}]},"allow_removal":["games/comet-spins/version"],"reason":"test"}`},
+
+	// A money freeze that ends only by its id, and the player of a wallet.
+	{call: "OperatorService/BlockPlayer", as: "terra", body: `{"player":"tess","key":"freeze-1","block_id":"aml-1","freeze_money":true,"person":"ann","reason":"test"}`},
+	{call: "OperatorService/UnblockPlayer", as: "terra", body: `{"player":"tess","key":"thaw-1","person":"ann","reason":"test"}`},
+	{call: "OperatorService/UnblockPlayer", as: "terra", body: `{"player":"tess","key":"thaw-2","block_id":"aml-1","person":"ann","reason":"test"}`},
+	{call: "ProtectionService/ListBlocks", as: "luna", body: `{"wallet":"$sixth"}`},
+
+	// A round as staff see it, and a casino's id without its wallet.
+	{call: "RoundLinkService/GetLinkedRound", as: "nova", body: `{"round":"$round","language":"en"}`},
+	{call: "OperatorService/LookUpTransaction", as: "casino", body: `{"transaction_id":"5f0c2b8a8b7d663d33639ba1b41011ae"}`},
+
+	// A token for edges, one for every studio, and a release without its review.
+	{call: "TrustService/Login", body: `{"with_edge_token":true}`},
+	{call: "TrustService/IssueToken", body: `{"holder":"builds","roles":["studio"],"all_studios":true,"ttl_seconds":3600,"person":"ben","reason":"test"}`},
+	{call: "StudioService/GetRelease", body: `{"game":"lantern-pick","version":"1.0.0","without_review":true}`},
 }

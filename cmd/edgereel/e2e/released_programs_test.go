@@ -26,7 +26,7 @@ func TestReleased_ProgramsAfterUpgrade(t *testing.T) {
 	h.bin = program(t)
 	h.refused(h.run("cluster", "upgrade", "--to", programRelease, "--dry-run", "--check", `test "$NODE" != us-east-1`), "failed for us-east-1")
 	h.upgrade(programRelease, h.bin, "100ms")
-	h.ok(h.run("cluster", "activate", "--approvals", "by-name"))
+	h.ok(h.run("cluster", "activate"))
 	h.expectOutput("restarted nothing", "cluster", "upgrade", "--to", programRelease, "--restart", "false")
 	h.refused(h.run("cluster", "upgrade", "--to", r.Version, "--dry-run"), "is activated")
 	h.ok(h.run("cluster", "rebalance", "--home", "3=eu-west", "--add-shards", "ap-south=1", "--pause", "1ms", "--yes"))

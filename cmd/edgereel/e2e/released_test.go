@@ -20,25 +20,12 @@ var moving = []string{
 	"capRule", "cap_rule", "committed_first", "drawn_at_opening", "last_round", "ledger_version", "opened_seq",
 	"registrySeq", "registry_seq", "roundTripUs", "shardSeq", "shard_seq",
 	"day", "fromDay", "from_day", "lastDay", "last_day", "month", "resetsAtMs", "toDay", "to_day",
-	"about", "authorities", "checkpoint", "description", "explanation", "history", "languageJson", "meaning", "problem", "proofJson",
+	"about", "authorities", "checkpoint", "description", "explanation", "history", "languageJson", "meaning", "problem", "proofJson", "edgeToken",
 	"repeat_largest", "review", "rulesJson", "seed_problem", "token", "warnings",
 }
 
 // changedAnswers lists the deliberate differences from the latest release's responses, with the reasons.
-var changedAnswers = map[string]string{
-	`UpgradeService/Hold {"draw_algorithm":2}: status: 400 in place of 200`:            alwaysSwitches,
-	`UpgradeService/Hold {"draw_algorithm":2}: answer.pending: missing`:                alwaysSwitches,
-	`UpgradeService/Hold {"cap_rule":2}: status: 400 in place of 200`:                  alwaysSwitches,
-	`UpgradeService/Hold {"cap_rule":2}: answer.pending: missing`:                      alwaysSwitches,
-	`UpgradeService/Hold {"cap_rule":3}: status: 400 in place of 200`:                  alwaysSwitches,
-	`UpgradeService/Hold {"cap_rule":3}: answer.pending: missing`:                      alwaysSwitches,
-	"edgereel cluster activate --draw-algorithm 2 --cap-rule 2: exit: 2 in place of 0": alwaysSwitches,
-	"edgereel cluster activate --cap-rule 3: exit: 2 in place of 0":                    alwaysSwitches,
-	"edgereel cluster activate --cap-rule 3 --dry-run --json: exit: 2 in place of 0":   alwaysSwitches,
-	"edgereel cluster activate --cap-rule 3 --dry-run --json: prints: missing":         alwaysSwitches,
-}
-
-const alwaysSwitches = "the flags and fields are gone, because the activation always switches"
+var changedAnswers = map[string]string{}
 
 // TestReleased_Answers makes the calls of scripts and clients written for the latest release, and
 // compares the responses with those that it gave.
@@ -89,9 +76,6 @@ func talk(t *testing.T, bin string) map[string]any {
 		name := q.String()
 		for answers[name] != nil {
 			name += " again"
-		}
-		if q.addedFields != "" && bin == program(t) {
-			q.body = "{" + q.addedFields + "," + q.body[1:]
 		}
 		answers[name] = s.askAndKeep(q)
 	}

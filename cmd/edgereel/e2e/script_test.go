@@ -33,8 +33,6 @@ type question struct {
 	method string // POST without a word
 	kind   string // the content type, application/json without a word
 	body   string
-	// addedFields are JSON fields that an upgrade step adds to the body. Only this build gets them.
-	addedFields string
 
 	page string
 

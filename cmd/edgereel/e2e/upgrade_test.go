@@ -21,20 +21,25 @@ import (
 func TestUpgrade(t *testing.T) {
 	tier.CI(t)
 	t.Parallel()
-	rollThrough(t, "500ms", 0)
+	rollThrough(t, released.Latest(), "500ms", 0)
 }
 
 // TestLong_Upgrade pauses longer between nodes, and logs what players experience.
 func TestLong_Upgrade(t *testing.T) {
 	tier.Long(t)
-	rollThrough(t, tier.Soak("3s", "15s"), tier.Soak(10*time.Second, time.Minute))
+	rollThrough(t, released.Latest(), tier.Soak("3s", "15s"), tier.Soak(10*time.Second, time.Minute))
 }
 
-// rollThrough starts a cluster of the latest release, rolls it to this build, back and forward
+// TestLong_UpgradeFromV080 starts with a cluster that has not chosen its approvals.
+func TestLong_UpgradeFromV080(t *testing.T) {
+	tier.Long(t)
+	rollThrough(t, released.V080, "500ms", 0)
+}
+
+// rollThrough starts a cluster of a release, rolls it to this build, back and forward
 // again, and activates this build.
-func rollThrough(t *testing.T, pause string, window time.Duration) {
+func rollThrough(t *testing.T, from released.Release, pause string, window time.Duration) {
 	t.Helper()
-	from := released.Latest()
 	builds := map[string]string{from.Version: from.Program(t), programRelease: program(t)}
 	// Each build has to read the other's snapshots too.
 	c := startClusterOf(t, builds[from.Version], t.TempDir(), []string{"EDGEREEL_RAFT_SNAPSHOT_ENTRIES=200", "EDGEREEL_RAFT_SNAPSHOT_CHECK_MS=1000"})
@@ -59,14 +64,9 @@ func rollThrough(t *testing.T, pause string, window time.Duration) {
 			h.ok(c.run("cluster", "activate", "--approvals", "by-name"))
 		}
 	}
-	// Nodes that were restarted by hand have no such file, and must still wait for the approvals' choice.
-	for _, n := range c.file.Nodes {
-		h.must(os.Remove(filepath.Join(c.dir, "nodes", n.Node, "data", "upgrade.held")))
+	if from == released.V080 {
+		figures("unchosen", h.expectWaitForApprovals)
 	}
-	figures("unchosen", func() {
-		h.ok(c.run("operator", "set", "demo", "--second-approver", "true", "--reason", "payout policy"))
-		h.refused(c.run("cluster", "activate"), "the servers and staff of demo")
-	})
 	if r := c.run("doctor"); !strings.Contains(r.stdout, "edgereel cluster activate") {
 		t.Errorf("the doctor does not name the hold:\n%s", r.stdout)
 	}
@@ -78,6 +78,16 @@ func rollThrough(t *testing.T, pause string, window time.Duration) {
 	c.verify(p, p.finish(1))
 	h.ok(c.run("ledger", "verify", "--checkpoint", checkpoint))
 	c.downgradeAfterActivation(from)
+}
+
+// expectWaitForApprovals removes the hold, which nodes that were restarted by hand do not have. They
+// must still wait for the choice of the approvals.
+func (h *hosts) expectWaitForApprovals() {
+	for _, n := range h.file.Nodes {
+		h.must(os.Remove(filepath.Join(h.dir, "nodes", n.Node, "data", "upgrade.held")))
+	}
+	h.ok(h.run("operator", "set", "demo", "--second-approver", "true", "--reason", "payout policy"))
+	h.refused(h.run("cluster", "activate"), "the servers and staff of demo")
 }
 
 // downgradeAfterActivation restarts a voter on a release. The voter must exit if the active

@@ -12,26 +12,7 @@ import (
 )
 
 // removedFlags lists the flags of the latest release that are gone, with the reasons.
-func removedFlags() map[string]string {
-	reasons := map[string]string{
-		"report large-wins: no --min-win-minor=":         "it was the former name of --min-win",
-		"studio simulate: no --resume=":                  "it was the former name of --checkpoint",
-		"node check: no --wait=":                         "it was the former name of --timeout",
-		"cluster rebalance: no --plan=":                  "it was the former name of --plan-id",
-		"studio import stake-engine: no --no-unit-stake": "only clusters of v0.2.0 needed it",
-		"cluster activate: no --draw-algorithm=":         "the activation always switches",
-		"cluster activate: no --cap-rule=":               "the activation always switches",
-	}
-	for _, verb := range []string{
-		"ledger retention set", "ledger retention hold", "ledger retention release", "ledger write-off",
-		"studio canary", "studio promote", "studio rollback", "studio retire", "node join", "backup now",
-		"cluster invite", "cluster join", "cluster rebalance", "cluster decommission", "cluster upgrade",
-		"cluster activate", "cluster issue-token", "cluster rotate", "cluster revoke",
-	} {
-		reasons[verb+": no --within="] = "it was the former name of --timeout"
-	}
-	return reasons
-}
+var removedFlags = map[string]string{}
 
 // TestReleased_Verbs checks that every command and flag of the latest release still exists.
 func TestReleased_Verbs(t *testing.T) {
@@ -48,25 +29,7 @@ func TestReleased_Verbs(t *testing.T) {
 	if len(noted) < 30 {
 		t.Errorf("only %d verbs", len(noted))
 	}
-	released.Judge(t, released.VerbDifferences(noted, help), removedFlags())
-}
-
-// A script with a removed spelling must stop, and must not run another command or flag.
-func TestReleased_RemovedSpellingsAreUsageErrors(t *testing.T) {
-	tier.CI(t)
-	refused := func(line, want string) {
-		t.Helper()
-		if code, _, said := mainRun(t, strings.Fields(line)...); code != ExitUsage || !strings.Contains(said, want) {
-			t.Errorf("%s exits with %d and does not say %q: %s", line, code, want, said)
-		}
-	}
-	for _, command := range []string{"cluster blocks", "cluster token", "ledger round", "operator verify", "player exclude", "studio release"} {
-		refused(command, "unexpected argument "+strings.Fields(command)[1])
-	}
-	for difference := range removedFlags() {
-		verb, flag, _ := strings.Cut(difference, ": no ")
-		refused(verb+" "+strings.Replace(flag, "=", " 1", 1), "unknown flag "+strings.TrimSuffix(flag, "="))
-	}
+	released.Judge(t, released.VerbDifferences(noted, help), removedFlags)
 }
 
 // TestReleased_JSON checks that --json output still has every field of the latest release.

@@ -42,6 +42,9 @@ func writeWith(t *testing.T, r released.Release, dir, kind string) string {
 	for _, name := range files {
 		path, err := filepath.Abs(filepath.Join("testdata", "writer", name))
 		must(t, err)
+		if !r.Before(released.V090) {
+			path = withNamesOfV090(t, path)
+		}
 		replace[filepath.Join(source, "cmd", "writer", name)] = path
 	}
 	inputs.Files(t, "testdata/writer")
@@ -54,6 +57,25 @@ func writeWith(t *testing.T, r released.Release, dir, kind string) string {
 	out, err := cmd.Output()
 	must(t, err)
 	return string(out)
+}
+
+// withNamesOfV090 returns a copy of one of the writer's files for the packages as v0.9.0 named them.
+func withNamesOfV090(t *testing.T, path string) string {
+	t.Helper()
+	names := strings.NewReplacer(
+		`edgereel/storage"`, `edgereel/storage/journal"`,
+		"internal/backup/archive", "node/history/archive",
+		"storage.JournalConfig", "journal.Config",
+		"storage.OpenJournal", "journal.Open",
+		"storage.", "journal.",
+		"j.Archive(ref)", "j.ArchiveContext(context.Background(), ref)",
+		"import \"", "import \"context\"\nimport \"",
+	)
+	source, err := os.ReadFile(path)
+	must(t, err)
+	renamed := filepath.Join(t.TempDir(), filepath.Base(path))
+	must(t, os.WriteFile(renamed, []byte(names.Replace(string(source))), 0o600))
+	return renamed
 }
 
 // hashesOf prints what writeWith returns, after recomputing every leaf and digest.

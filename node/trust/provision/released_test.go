@@ -14,11 +14,11 @@ import (
 	"encoding/json"
 	"os"
 
-	"github.com/edgereel/edgereel/internal/cluster/provision"
+	"github.com/edgereel/edgereel/node/trust/provision"
 )
 
 func main() {
-	p, err := ReadPlan(os.Args[1])
+	p, err := provision.ReadPlan(os.Args[1])
 	if err != nil {
 		panic(err)
 	}
