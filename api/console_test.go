@@ -37,7 +37,7 @@ func jsonType(f protoreflect.FieldDescriptor, message func(protoreflect.MessageD
 // TestReference_Console gives the console the types of the calls that it makes. All only read,
 // except for those in changes.
 func TestReference_Console(t *testing.T) {
-	changes := []string{"MoveRelease", "BlockPlayer", "UnblockPlayer", "SignOut", "SetLimits", "GrantFreeRounds", "CancelFreeRounds", "SettleOutboxItem", "AdjustJackpot"}
+	changes := []string{"MoveRelease", "SetGame", "BlockPlayer", "UnblockPlayer", "SignOut", "SetLimits", "GrantFreeRounds", "CancelFreeRounds", "SettleOutboxItem", "AdjustJackpot"}
 	var types, procedures strings.Builder
 	seen := map[protoreflect.Name]bool{}
 	var message func(m protoreflect.MessageDescriptor) string

@@ -258,6 +258,7 @@ var procedures = []Procedure{
 	{edgereelv1connect.StudioServicePushProcedure, pushers, Changes, 0, SameVoter | Costly | SelfLogged},
 	{edgereelv1connect.StudioServiceListReleasesProcedure, readers, Reads, 0, 0},
 	{edgereelv1connect.StudioServiceGetReleaseProcedure, readers, Reads, 0, 0},
+	{edgereelv1connect.StudioServiceListGameStopsProcedure, readers, Reads, 0, 0},
 	{edgereelv1connect.StudioServiceGetBlobProcedure, readers, Reads, 0, Costly},
 	{edgereelv1connect.StudioServiceMoveReleaseProcedure, admins, Changes, 0, SelfLogged},
 

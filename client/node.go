@@ -72,6 +72,19 @@ func (n *NodeCaller) Drain(ctx context.Context, name string) error {
 	return err
 }
 
+// SetGame halts or resumes a game in the shards that the node can reach. It makes one attempt.
+func (n *NodeCaller) SetGame(ctx context.Context, request *edgereelv1.SetGameRequest) error {
+	op := operation{kind: "set_game", pinned: true, once: true, timeout: operateCall}
+	_, err := invoke(ctx, &n.handle, op, (*node).SetGame, request)
+	return err
+}
+
+// GameStops lists a game's stops in the shards that the node can reach. It makes one attempt.
+func (n *NodeCaller) GameStops(ctx context.Context, game string) (*edgereelv1.ListGameStopsResponse, error) {
+	op := operation{kind: "list_game_stops", pinned: true, once: true, timeout: operateCall}
+	return invoke(ctx, &n.handle, op, (*node).ListGameStops, &edgereelv1.ListGameStopsRequest{Game: game})
+}
+
 // operateCall is the timeout for one attempt of an administrative call.
 //
 // With its two audit events, a block takes 11 round trips between regions, of up to 600 ms each.

@@ -66,7 +66,7 @@ func (o *Operator) IssuePlayerToken(ctx context.Context, request *edgereelv1.Iss
 	return invoke(ctx, &o.handle, operation{kind: "issue_player_token"}, (*node).IssuePlayerToken, request)
 }
 
-// SetGame enables or disables a game in every shard. If some shards do not confirm,
+// SetGame halts or resumes a game in every shard. If some shards do not confirm,
 // the error lists them and has the code "shards_left" and the effect unknown. It is
 // safe to retry.
 func (o *Operator) SetGame(ctx context.Context, request *edgereelv1.SetGameRequest) (*edgereelv1.SetGameResponse, error) {

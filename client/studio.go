@@ -16,7 +16,7 @@ import (
 const (
 	// studioCall is the timeout for one attempt of a call to the release registry. It
 	// is longer than a leader election takes, to avoid retries: if the first attempt
-	// was applied, the registry rejects the retry.
+	// was applied, the registry rejects a retry that has no etag.
 	studioCall = 10 * time.Second
 	// maxBlobBytes limits the size of a document that Blob reads into memory. A front end is the largest.
 	maxBlobBytes = 512 << 20
@@ -89,8 +89,14 @@ func (s *Studio) Release(ctx context.Context, game, version string) (*edgereelv1
 	return invoke(ctx, &s.handle, operation{kind: "get_release", timeout: studioCall}, (*node).GetRelease, request)
 }
 
-// Move promotes or rolls back a release. After the effect unknown, call Release to
-// find out what happened.
+// GameStops lists the halts and quarantines of a game, or of all games if game is empty.
+func (s *Studio) GameStops(ctx context.Context, game string) (*edgereelv1.ListGameStopsResponse, error) {
+	request := &edgereelv1.ListGameStopsRequest{Game: game}
+	return invoke(ctx, &s.handle, operation{kind: "list_game_stops", timeout: studioCall}, (*node).ListGameStops, request)
+}
+
+// Move promotes or rolls back a release. A request with an etag is safe to repeat. For any
+// other, call Release after the effect unknown to find out what happened.
 func (s *Studio) Move(ctx context.Context, request *edgereelv1.MoveReleaseRequest) (*edgereelv1.Release, error) {
 	found, err := invoke(ctx, &s.handle, operation{kind: "move_release", timeout: studioCall}, (*node).MoveRelease, request)
 	return found.GetRelease(), err

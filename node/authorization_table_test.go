@@ -128,6 +128,7 @@ var permissions = map[string]struct{ allowed, request string }{
 	"StudioService/MoveRelease":     {"admin", ``},
 	"StudioService/UploadChunk":     {"studio admin", ``},
 	"StudioService/Push":            {"studio admin", ``},
+	"StudioService/ListGameStops":   {"studio admin auditor", ``},
 	"StudioService/ListStudios":     {"studio admin auditor", ``},
 	"StudioService/ListReleases":    {"studio admin auditor", ``},
 	"StudioService/GetRelease":      {"studio admin auditor", ``},

@@ -110,7 +110,7 @@ func TestMesh_EveryProtocolAndMethodAgainstEveryIdentity(t *testing.T) {
 			transport.ALPNRaft: voter, transport.ALPNGossip: edge, transport.ALPNRPC: edge, transport.ALPNTrunk: edge, transport.ALPNBulk: edge,
 			"browser-url": edge, "clock": edge, "digests": edge, "reach": edge, "registry-state": edge, "forward": edge, "relay": edge, "trust": edge,
 			"compare": voter, "has": voter, "health": voter, "marks": voter, "member": voter, "operate": voter, "placement": voter, "registry-command": voter,
-			"relay-message": voter, "retention": voter, "roots": voter, "key-file": voter, "segment": voter, "segment-index": voter, "history": voter, "shard-settings": voter, "tallies": voter, "timing": voter,
+			"relay-message": voter, "retention": voter, "roots": voter, "key-file": voter, "segment": voter, "segment-index": voter, "history": voter, "shard-settings": voter, "tallies": voter, "game-stops": voter, "timing": voter,
 			"backup-end": voter, "lineage": voter, "release-check": voter, "testify": voter, // TestReadiness_EdgeNeedsALeader asks the one question that an edge may
 			"jackpot-pots": edge, "jackpot-reports": voter,
 			"unknown": nobody,

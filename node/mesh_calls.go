@@ -67,6 +67,7 @@ var meshMethods = map[string]func(*Node, meshCall) ([]byte, error){
 	registry.MethodCommand: func(n *Node, c meshCall) ([]byte, error) { return n.registry.ServeCommand(c.ctx, c.body) },
 	registry.MethodState:   func(n *Node, c meshCall) ([]byte, error) { return n.registry.ServeState(c.ctx, c.body) },
 	catalog.MethodTallies:  func(n *Node, c meshCall) ([]byte, error) { return n.tallies.Serve(c.body) },
+	catalog.MethodStops:    func(n *Node, c meshCall) ([]byte, error) { return n.tallies.ServeStops(c.body) },
 	jackpots.MethodReports: func(n *Node, c meshCall) ([]byte, error) { return n.pots.ServeEncodedReports(c.body) },
 	jackpots.MethodPots: func(n *Node, c meshCall) ([]byte, error) {
 		return n.pots.ServeCounted(c.ctx, c.body, n.policy.Trusts(c.peer))

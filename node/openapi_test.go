@@ -38,6 +38,7 @@ func (c *cluster) testOpenAPI(t *testing.T) {
 		forPlayers := slices.Contains(procedure.Roles, token.RolePlayer)
 		forPages := slices.Contains(procedure.Roles, token.RoleLaunch) || slices.Contains(procedure.Roles, token.RoleRoundLink)
 		public := forPlayers || forPages || slices.Contains(procedure.Roles, token.RoleOperator)
+		public = public || strings.HasSuffix(procedure.Path, "/SetGame")
 		if documented := doc.At("paths", procedure.Path) != nil; documented != public {
 			t.Errorf("%s: documented %t, want %t; run tools/generate.sh", procedure.Path, documented, public)
 		}

@@ -89,6 +89,8 @@ type game struct {
 	// halted is set by the operator through a Catalogue operation. Releases do not
 	// change it.
 	halted bool
+	// haltedBy is zero unless the game is halted, and the halt's reason is known.
+	haltedBy Meta
 }
 
 // A pin counts the open rounds that use a module, and records their highest meter

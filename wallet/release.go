@@ -122,6 +122,7 @@ func (o *Release) apply(s *Shard) (*Result, error) {
 	next := &game{release: *o}
 	if held != nil {
 		next.halted = held.halted
+		next.haltedBy = held.haltedBy
 	}
 	s.games[o.Game] = next
 	if o.Canary != nil && s.version >= versionFair && !(held != nil && held.release.Canary != nil && held.release.Canary.Digest == o.Canary.Digest) {

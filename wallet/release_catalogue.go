@@ -74,6 +74,7 @@ func (o *Catalogue) apply(s *Shard) (*Result, error) {
 	} else {
 		s.games[o.Game] = gameOf(o)
 	}
+	s.games[o.Game].haltedBy = o.haltToKeep(s)
 	return &Result{Game: o.Game, Digest: o.Digest}, nil
 }
 

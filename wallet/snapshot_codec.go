@@ -233,7 +233,7 @@ func (o *round) decode(r *reader) {
 func (g *game) encode(w *writer) {
 	if w.format >= versionReleases {
 		g.release.encodeBase(w)
-		w.bool(g.halted)
+		g.encodeHalt(w)
 		g.release.encodeOptional(w)
 		return
 	}
@@ -245,7 +245,7 @@ func (g *game) encode(w *writer) {
 func (g *game) decode(r *reader) {
 	if r.format >= versionReleases {
 		g.release.decodeBase(r)
-		g.halted = r.bool()
+		g.decodeHalt(r)
 		g.release.decodeOptional(r)
 		return
 	}

@@ -23,7 +23,7 @@ func TestStudio_Roles(t *testing.T) {
 	})
 	for procedure, allowed := range map[string][]string{
 		"AddStudioKey": admins, "RevokeStudioKey": admins, "MoveRelease": admins, "UploadChunk": pushers,
-		"ListStudios": readers, "ListReleases": readers, "GetRelease": readers, "GetBlob": readers,
+		"ListStudios": readers, "ListReleases": readers, "GetRelease": readers, "GetBlob": readers, "ListGameStops": readers,
 	} {
 		for _, role := range []string{token.RoleStudio, token.RoleAdmin, token.RoleAuditor, token.RoleOperator} {
 			text, err := d.issuer.Operator("acme", []string{role}, time.Hour)

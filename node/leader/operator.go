@@ -222,7 +222,7 @@ func (s *Service) setGame(ctx context.Context, call *Call, req *edgereelv1.SetGa
 		for _, g := range sh.Games() {
 			if g.Game == req.GetGame() {
 				entry = &g
-				return nil, nil
+				return nil, checkSeenStops(sh, req)
 			}
 		}
 		return nil, refuse(wallet.CodeUnknownGame, "no game %q", req.GetGame())

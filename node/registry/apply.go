@@ -68,7 +68,12 @@ func (e *editing) apply() *Refusal {
 	if r := e.op.check(); r != nil {
 		return r
 	}
+	if r := e.CheckETag(e.op); r != nil {
+		return r
+	}
 	switch op := e.op; {
+	case op.ETag != "" && !e.ComparesETags():
+		return invalid("etags need version %d of the registry's rules", etagRules)
 	case op.usesReview() && e.rules < actorRules:
 		return invalid("reviews of releases need ledger version 6")
 	case op.Found != nil:

@@ -32,6 +32,9 @@ type Op struct {
 	// Actor is the holder of the token that requested the operation. It is empty for
 	// the cluster's own operations, and requires version 3 of the rules.
 	Actor string `json:"actor,omitempty"`
+	// ETag, if set, must be the [State.ETag] of the release that a Move or a ClearAlarm names. It
+	// requires version 10 of the rules.
+	ETag string `json:"etag,omitempty"`
 
 	Found     *Found     `json:"found,omitempty"`
 	AddKey    *AddKey    `json:"add_key,omitempty"`
@@ -135,10 +138,12 @@ func (op *Op) Encode() ([]byte, error) {
 }
 
 // sum returns a digest of the operation. It ignores AtMS and Version, because the
-// leader sets them again on each retry.
+// leader sets them again on each retry. It ignores ETag, because a retry has one if rules 10 have
+// become active since the first attempt.
 func (op *Op) sum() Digest {
 	c := *op
 	c.AtMS, c.Version = 0, firstRules
+	c.ETag = ""
 	// Encoding cannot fail for an operation that was decoded.
 	b, _ := c.Encode()
 	return sha256.Sum256(b)

@@ -41,6 +41,7 @@ import (
 // Rules 9 switch an upgraded cluster to draw algorithm 2 and cap rule 3.
 //
 // Rules 10 record how a revision's pay table compares with the wins of its module.
+// They also compare the etag of a decision on a release.
 const (
 	firstRules    = 1
 	actorRules    = 3
@@ -59,6 +60,7 @@ const (
 	switchRules = 9
 
 	payTableRules = 10
+	etagRules     = 10
 
 	newestRules = 10
 )

@@ -112,7 +112,7 @@ func readGame(game string) func(*wallet.Shard) any {
 	return func(sh *wallet.Shard) any {
 		release, halted := sh.ReleaseOf(game)
 		release.Meta = wallet.Meta{}
-		return []any{release, halted}
+		return []any{release, halted, sh.HaltOf(game)}
 	}
 }
 

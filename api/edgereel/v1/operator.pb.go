@@ -1293,10 +1293,14 @@ func (x *IssuePlayerTokenResponse) GetExpiresAtMs() int64 {
 }
 
 type SetGameRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Game          string                 `protobuf:"bytes,1,opt,name=game,proto3" json:"game,omitempty"`
-	Enabled       bool                   `protobuf:"varint,2,opt,name=enabled,proto3" json:"enabled,omitempty"`
-	Reason        string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Game  string                 `protobuf:"bytes,1,opt,name=game,proto3" json:"game,omitempty"`
+	// False halts the game. True resumes it, and also lifts the quarantine of its live and pinned
+	// versions, which requires a reason.
+	Enabled bool   `protobuf:"varint,2,opt,name=enabled,proto3" json:"enabled,omitempty"`
+	Reason  string `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
+	// If set, a shard refuses to resume the game with "stale" if it has a stop that is not listed.
+	Seen          *SeenGameStops `protobuf:"bytes,4,opt,name=seen,proto3" json:"seen,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1352,6 +1356,147 @@ func (x *SetGameRequest) GetReason() string {
 	return ""
 }
 
+func (x *SetGameRequest) GetSeen() *SeenGameStops {
+	if x != nil {
+		return x.Seen
+	}
+	return nil
+}
+
+// SeenGameStops holds the stops that the caller has read with ListGameStops.
+type SeenGameStops struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Stops         []*GameStop            `protobuf:"bytes,1,rep,name=stops,proto3" json:"stops,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SeenGameStops) Reset() {
+	*x = SeenGameStops{}
+	mi := &file_edgereel_v1_operator_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SeenGameStops) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SeenGameStops) ProtoMessage() {}
+
+func (x *SeenGameStops) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_operator_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SeenGameStops.ProtoReflect.Descriptor instead.
+func (*SeenGameStops) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *SeenGameStops) GetStops() []*GameStop {
+	if x != nil {
+		return x.Stops
+	}
+	return nil
+}
+
+// GameStop is a halt or a quarantine, which keeps a released game from starting rounds.
+type GameStop struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Game  string                 `protobuf:"bytes,1,opt,name=game,proto3" json:"game,omitempty"`
+	// "halted" or "quarantined".
+	Kind string `protobuf:"bytes,2,opt,name=kind,proto3" json:"kind,omitempty"`
+	// The version whose module is quarantined. A halt applies to all versions.
+	Version string `protobuf:"bytes,3,opt,name=version,proto3" json:"version,omitempty"`
+	// Empty for a halt that had no reason, or that was given before ledger version 13.
+	Reason string `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
+	// The holder of the token that halted the game, if the reason is known.
+	Actor         string   `protobuf:"bytes,5,opt,name=actor,proto3" json:"actor,omitempty"`
+	Shards        []uint32 `protobuf:"varint,6,rep,packed,name=shards,proto3" json:"shards,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GameStop) Reset() {
+	*x = GameStop{}
+	mi := &file_edgereel_v1_operator_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GameStop) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GameStop) ProtoMessage() {}
+
+func (x *GameStop) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_operator_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GameStop.ProtoReflect.Descriptor instead.
+func (*GameStop) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *GameStop) GetGame() string {
+	if x != nil {
+		return x.Game
+	}
+	return ""
+}
+
+func (x *GameStop) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *GameStop) GetVersion() string {
+	if x != nil {
+		return x.Version
+	}
+	return ""
+}
+
+func (x *GameStop) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *GameStop) GetActor() string {
+	if x != nil {
+		return x.Actor
+	}
+	return ""
+}
+
+func (x *GameStop) GetShards() []uint32 {
+	if x != nil {
+		return x.Shards
+	}
+	return nil
+}
+
 type SetGameResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Positions     []*Position            `protobuf:"bytes,1,rep,name=positions,proto3" json:"positions,omitempty"`
@@ -1361,7 +1506,7 @@ type SetGameResponse struct {
 
 func (x *SetGameResponse) Reset() {
 	*x = SetGameResponse{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[15]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1373,7 +1518,7 @@ func (x *SetGameResponse) String() string {
 func (*SetGameResponse) ProtoMessage() {}
 
 func (x *SetGameResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[15]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1386,7 +1531,7 @@ func (x *SetGameResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetGameResponse.ProtoReflect.Descriptor instead.
 func (*SetGameResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{15}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *SetGameResponse) GetPositions() []*Position {
@@ -1412,7 +1557,7 @@ type SetOperatorRequest struct {
 
 func (x *SetOperatorRequest) Reset() {
 	*x = SetOperatorRequest{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[16]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1424,7 +1569,7 @@ func (x *SetOperatorRequest) String() string {
 func (*SetOperatorRequest) ProtoMessage() {}
 
 func (x *SetOperatorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[16]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1437,7 +1582,7 @@ func (x *SetOperatorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetOperatorRequest.ProtoReflect.Descriptor instead.
 func (*SetOperatorRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{16}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *SetOperatorRequest) GetOperator() string {
@@ -1484,7 +1629,7 @@ type SetOperatorResponse struct {
 
 func (x *SetOperatorResponse) Reset() {
 	*x = SetOperatorResponse{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[17]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1496,7 +1641,7 @@ func (x *SetOperatorResponse) String() string {
 func (*SetOperatorResponse) ProtoMessage() {}
 
 func (x *SetOperatorResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[17]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1509,7 +1654,7 @@ func (x *SetOperatorResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetOperatorResponse.ProtoReflect.Descriptor instead.
 func (*SetOperatorResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{17}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *SetOperatorResponse) GetPositions() []*Position {
@@ -1531,7 +1676,7 @@ type ListOpenRoundsRequest struct {
 
 func (x *ListOpenRoundsRequest) Reset() {
 	*x = ListOpenRoundsRequest{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[18]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1543,7 +1688,7 @@ func (x *ListOpenRoundsRequest) String() string {
 func (*ListOpenRoundsRequest) ProtoMessage() {}
 
 func (x *ListOpenRoundsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[18]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1556,7 +1701,7 @@ func (x *ListOpenRoundsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListOpenRoundsRequest.ProtoReflect.Descriptor instead.
 func (*ListOpenRoundsRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{18}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ListOpenRoundsRequest) GetMinAgeSeconds() int64 {
@@ -1586,7 +1731,7 @@ type ListOpenRoundsResponse struct {
 
 func (x *ListOpenRoundsResponse) Reset() {
 	*x = ListOpenRoundsResponse{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[19]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1598,7 +1743,7 @@ func (x *ListOpenRoundsResponse) String() string {
 func (*ListOpenRoundsResponse) ProtoMessage() {}
 
 func (x *ListOpenRoundsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[19]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1611,7 +1756,7 @@ func (x *ListOpenRoundsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListOpenRoundsResponse.ProtoReflect.Descriptor instead.
 func (*ListOpenRoundsResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{19}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ListOpenRoundsResponse) GetRounds() []*OpenRound {
@@ -1658,7 +1803,7 @@ type OpenRound struct {
 
 func (x *OpenRound) Reset() {
 	*x = OpenRound{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[20]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1670,7 +1815,7 @@ func (x *OpenRound) String() string {
 func (*OpenRound) ProtoMessage() {}
 
 func (x *OpenRound) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[20]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1683,7 +1828,7 @@ func (x *OpenRound) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenRound.ProtoReflect.Descriptor instead.
 func (*OpenRound) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{20}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *OpenRound) GetWallet() string {
@@ -1771,7 +1916,7 @@ type ResolveRoundRequest struct {
 
 func (x *ResolveRoundRequest) Reset() {
 	*x = ResolveRoundRequest{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[21]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1783,7 +1928,7 @@ func (x *ResolveRoundRequest) String() string {
 func (*ResolveRoundRequest) ProtoMessage() {}
 
 func (x *ResolveRoundRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[21]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1796,7 +1941,7 @@ func (x *ResolveRoundRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResolveRoundRequest.ProtoReflect.Descriptor instead.
 func (*ResolveRoundRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{21}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ResolveRoundRequest) GetWallet() string {
@@ -1853,7 +1998,7 @@ type ResolveRoundResponse struct {
 
 func (x *ResolveRoundResponse) Reset() {
 	*x = ResolveRoundResponse{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[22]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1865,7 +2010,7 @@ func (x *ResolveRoundResponse) String() string {
 func (*ResolveRoundResponse) ProtoMessage() {}
 
 func (x *ResolveRoundResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[22]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1878,7 +2023,7 @@ func (x *ResolveRoundResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResolveRoundResponse.ProtoReflect.Descriptor instead.
 func (*ResolveRoundResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{22}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ResolveRoundResponse) GetResolved() bool {
@@ -1915,7 +2060,7 @@ type FreezeRoundRequest struct {
 
 func (x *FreezeRoundRequest) Reset() {
 	*x = FreezeRoundRequest{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[23]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1927,7 +2072,7 @@ func (x *FreezeRoundRequest) String() string {
 func (*FreezeRoundRequest) ProtoMessage() {}
 
 func (x *FreezeRoundRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[23]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1940,7 +2085,7 @@ func (x *FreezeRoundRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FreezeRoundRequest.ProtoReflect.Descriptor instead.
 func (*FreezeRoundRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{23}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *FreezeRoundRequest) GetWallet() string {
@@ -1982,7 +2127,7 @@ type FreezeRoundResponse struct {
 
 func (x *FreezeRoundResponse) Reset() {
 	*x = FreezeRoundResponse{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[24]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1994,7 +2139,7 @@ func (x *FreezeRoundResponse) String() string {
 func (*FreezeRoundResponse) ProtoMessage() {}
 
 func (x *FreezeRoundResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[24]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2007,7 +2152,7 @@ func (x *FreezeRoundResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FreezeRoundResponse.ProtoReflect.Descriptor instead.
 func (*FreezeRoundResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{24}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *FreezeRoundResponse) GetHeldMinor() int64 {
@@ -2041,7 +2186,7 @@ type PlayerBlock struct {
 
 func (x *PlayerBlock) Reset() {
 	*x = PlayerBlock{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[25]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2053,7 +2198,7 @@ func (x *PlayerBlock) String() string {
 func (*PlayerBlock) ProtoMessage() {}
 
 func (x *PlayerBlock) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[25]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2066,7 +2211,7 @@ func (x *PlayerBlock) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlayerBlock.ProtoReflect.Descriptor instead.
 func (*PlayerBlock) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{25}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *PlayerBlock) GetPlay() bool {
@@ -2143,7 +2288,7 @@ type BlockPlayerRequest struct {
 
 func (x *BlockPlayerRequest) Reset() {
 	*x = BlockPlayerRequest{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[26]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2155,7 +2300,7 @@ func (x *BlockPlayerRequest) String() string {
 func (*BlockPlayerRequest) ProtoMessage() {}
 
 func (x *BlockPlayerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[26]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2168,7 +2313,7 @@ func (x *BlockPlayerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlockPlayerRequest.ProtoReflect.Descriptor instead.
 func (*BlockPlayerRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{26}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *BlockPlayerRequest) GetPlayer() string {
@@ -2265,7 +2410,7 @@ type BlockPlayerResponse struct {
 
 func (x *BlockPlayerResponse) Reset() {
 	*x = BlockPlayerResponse{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[27]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2277,7 +2422,7 @@ func (x *BlockPlayerResponse) String() string {
 func (*BlockPlayerResponse) ProtoMessage() {}
 
 func (x *BlockPlayerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[27]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2290,7 +2435,7 @@ func (x *BlockPlayerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlockPlayerResponse.ProtoReflect.Descriptor instead.
 func (*BlockPlayerResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{27}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *BlockPlayerResponse) GetWallets() []*BlockedWallet {
@@ -2337,7 +2482,7 @@ type UnblockPlayerRequest struct {
 
 func (x *UnblockPlayerRequest) Reset() {
 	*x = UnblockPlayerRequest{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[28]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2349,7 +2494,7 @@ func (x *UnblockPlayerRequest) String() string {
 func (*UnblockPlayerRequest) ProtoMessage() {}
 
 func (x *UnblockPlayerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[28]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2362,7 +2507,7 @@ func (x *UnblockPlayerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnblockPlayerRequest.ProtoReflect.Descriptor instead.
 func (*UnblockPlayerRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{28}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *UnblockPlayerRequest) GetPlayer() string {
@@ -2411,7 +2556,7 @@ type UnblockPlayerResponse struct {
 
 func (x *UnblockPlayerResponse) Reset() {
 	*x = UnblockPlayerResponse{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[29]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2423,7 +2568,7 @@ func (x *UnblockPlayerResponse) String() string {
 func (*UnblockPlayerResponse) ProtoMessage() {}
 
 func (x *UnblockPlayerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[29]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2436,7 +2581,7 @@ func (x *UnblockPlayerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnblockPlayerResponse.ProtoReflect.Descriptor instead.
 func (*UnblockPlayerResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{29}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *UnblockPlayerResponse) GetWallets() []*BlockedWallet {
@@ -2470,7 +2615,7 @@ type BlockedWallet struct {
 
 func (x *BlockedWallet) Reset() {
 	*x = BlockedWallet{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[30]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2482,7 +2627,7 @@ func (x *BlockedWallet) String() string {
 func (*BlockedWallet) ProtoMessage() {}
 
 func (x *BlockedWallet) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[30]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2495,7 +2640,7 @@ func (x *BlockedWallet) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlockedWallet.ProtoReflect.Descriptor instead.
 func (*BlockedWallet) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{30}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *BlockedWallet) GetWallet() *Wallet {
@@ -2541,7 +2686,7 @@ type LookUpTransactionRequest struct {
 
 func (x *LookUpTransactionRequest) Reset() {
 	*x = LookUpTransactionRequest{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[31]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2553,7 +2698,7 @@ func (x *LookUpTransactionRequest) String() string {
 func (*LookUpTransactionRequest) ProtoMessage() {}
 
 func (x *LookUpTransactionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[31]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2566,7 +2711,7 @@ func (x *LookUpTransactionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LookUpTransactionRequest.ProtoReflect.Descriptor instead.
 func (*LookUpTransactionRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{31}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *LookUpTransactionRequest) GetWallet() string {
@@ -2624,7 +2769,7 @@ type LookUpTransactionResponse struct {
 
 func (x *LookUpTransactionResponse) Reset() {
 	*x = LookUpTransactionResponse{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[32]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2636,7 +2781,7 @@ func (x *LookUpTransactionResponse) String() string {
 func (*LookUpTransactionResponse) ProtoMessage() {}
 
 func (x *LookUpTransactionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[32]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2649,7 +2794,7 @@ func (x *LookUpTransactionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LookUpTransactionResponse.ProtoReflect.Descriptor instead.
 func (*LookUpTransactionResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{32}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *LookUpTransactionResponse) GetState() TransactionState {
@@ -2770,7 +2915,7 @@ type GetStatementRequest struct {
 
 func (x *GetStatementRequest) Reset() {
 	*x = GetStatementRequest{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[33]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2782,7 +2927,7 @@ func (x *GetStatementRequest) String() string {
 func (*GetStatementRequest) ProtoMessage() {}
 
 func (x *GetStatementRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[33]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2795,7 +2940,7 @@ func (x *GetStatementRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetStatementRequest.ProtoReflect.Descriptor instead.
 func (*GetStatementRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{33}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *GetStatementRequest) GetWallet() string {
@@ -2874,7 +3019,7 @@ type GetStatementResponse struct {
 
 func (x *GetStatementResponse) Reset() {
 	*x = GetStatementResponse{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[34]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2886,7 +3031,7 @@ func (x *GetStatementResponse) String() string {
 func (*GetStatementResponse) ProtoMessage() {}
 
 func (x *GetStatementResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[34]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2899,7 +3044,7 @@ func (x *GetStatementResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetStatementResponse.ProtoReflect.Descriptor instead.
 func (*GetStatementResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{34}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *GetStatementResponse) GetWallet() string {
@@ -3051,7 +3196,7 @@ type StatementLine struct {
 
 func (x *StatementLine) Reset() {
 	*x = StatementLine{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[35]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3063,7 +3208,7 @@ func (x *StatementLine) String() string {
 func (*StatementLine) ProtoMessage() {}
 
 func (x *StatementLine) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[35]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3076,7 +3221,7 @@ func (x *StatementLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatementLine.ProtoReflect.Descriptor instead.
 func (*StatementLine) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{35}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *StatementLine) GetWalletSeq() uint64 {
@@ -3333,7 +3478,7 @@ type ConfirmClocksRequest struct {
 
 func (x *ConfirmClocksRequest) Reset() {
 	*x = ConfirmClocksRequest{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[36]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3345,7 +3490,7 @@ func (x *ConfirmClocksRequest) String() string {
 func (*ConfirmClocksRequest) ProtoMessage() {}
 
 func (x *ConfirmClocksRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[36]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3358,7 +3503,7 @@ func (x *ConfirmClocksRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmClocksRequest.ProtoReflect.Descriptor instead.
 func (*ConfirmClocksRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{36}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ConfirmClocksRequest) GetReason() string {
@@ -3377,7 +3522,7 @@ type ConfirmClocksResponse struct {
 
 func (x *ConfirmClocksResponse) Reset() {
 	*x = ConfirmClocksResponse{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[37]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3389,7 +3534,7 @@ func (x *ConfirmClocksResponse) String() string {
 func (*ConfirmClocksResponse) ProtoMessage() {}
 
 func (x *ConfirmClocksResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[37]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3402,7 +3547,7 @@ func (x *ConfirmClocksResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmClocksResponse.ProtoReflect.Descriptor instead.
 func (*ConfirmClocksResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{37}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ConfirmClocksResponse) GetPositions() []*Position {
@@ -3424,7 +3569,7 @@ type RevealSeedsRequest struct {
 
 func (x *RevealSeedsRequest) Reset() {
 	*x = RevealSeedsRequest{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[38]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3436,7 +3581,7 @@ func (x *RevealSeedsRequest) String() string {
 func (*RevealSeedsRequest) ProtoMessage() {}
 
 func (x *RevealSeedsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[38]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3449,7 +3594,7 @@ func (x *RevealSeedsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevealSeedsRequest.ProtoReflect.Descriptor instead.
 func (*RevealSeedsRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{38}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *RevealSeedsRequest) GetReason() string {
@@ -3476,7 +3621,7 @@ type RevealSeedsResponse struct {
 
 func (x *RevealSeedsResponse) Reset() {
 	*x = RevealSeedsResponse{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[39]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3488,7 +3633,7 @@ func (x *RevealSeedsResponse) String() string {
 func (*RevealSeedsResponse) ProtoMessage() {}
 
 func (x *RevealSeedsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[39]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3501,7 +3646,7 @@ func (x *RevealSeedsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevealSeedsResponse.ProtoReflect.Descriptor instead.
 func (*RevealSeedsResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{39}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *RevealSeedsResponse) GetPositions() []*Position {
@@ -3613,11 +3758,21 @@ const file_edgereel_v1_operator_proto_rawDesc = "" +
 	"\fcasino_token\x18\x04 \x01(\tR\vcasinoToken\"T\n" +
 	"\x18IssuePlayerTokenResponse\x12\x14\n" +
 	"\x05token\x18\x01 \x01(\tR\x05token\x12\"\n" +
-	"\rexpires_at_ms\x18\x02 \x01(\x03R\vexpiresAtMs\"V\n" +
+	"\rexpires_at_ms\x18\x02 \x01(\x03R\vexpiresAtMs\"\x86\x01\n" +
 	"\x0eSetGameRequest\x12\x12\n" +
 	"\x04game\x18\x01 \x01(\tR\x04game\x12\x18\n" +
 	"\aenabled\x18\x02 \x01(\bR\aenabled\x12\x16\n" +
-	"\x06reason\x18\x03 \x01(\tR\x06reason\"F\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason\x12.\n" +
+	"\x04seen\x18\x04 \x01(\v2\x1a.edgereel.v1.SeenGameStopsR\x04seen\"<\n" +
+	"\rSeenGameStops\x12+\n" +
+	"\x05stops\x18\x01 \x03(\v2\x15.edgereel.v1.GameStopR\x05stops\"\x92\x01\n" +
+	"\bGameStop\x12\x12\n" +
+	"\x04game\x18\x01 \x01(\tR\x04game\x12\x12\n" +
+	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x18\n" +
+	"\aversion\x18\x03 \x01(\tR\aversion\x12\x16\n" +
+	"\x06reason\x18\x04 \x01(\tR\x06reason\x12\x14\n" +
+	"\x05actor\x18\x05 \x01(\tR\x05actor\x12\x16\n" +
+	"\x06shards\x18\x06 \x03(\rR\x06shards\"F\n" +
 	"\x0fSetGameResponse\x123\n" +
 	"\tpositions\x18\x01 \x03(\v2\x15.edgereel.v1.PositionR\tpositions\"\xfc\x01\n" +
 	"\x12SetOperatorRequest\x12\x1a\n" +
@@ -3866,7 +4021,7 @@ func file_edgereel_v1_operator_proto_rawDescGZIP() []byte {
 }
 
 var file_edgereel_v1_operator_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_edgereel_v1_operator_proto_msgTypes = make([]protoimpl.MessageInfo, 41)
+var file_edgereel_v1_operator_proto_msgTypes = make([]protoimpl.MessageInfo, 43)
 var file_edgereel_v1_operator_proto_goTypes = []any{
 	(Resolution)(0),                   // 0: edgereel.v1.Resolution
 	(TransactionState)(0),             // 1: edgereel.v1.TransactionState
@@ -3885,119 +4040,123 @@ var file_edgereel_v1_operator_proto_goTypes = []any{
 	(*IssuePlayerTokenRequest)(nil),   // 14: edgereel.v1.IssuePlayerTokenRequest
 	(*IssuePlayerTokenResponse)(nil),  // 15: edgereel.v1.IssuePlayerTokenResponse
 	(*SetGameRequest)(nil),            // 16: edgereel.v1.SetGameRequest
-	(*SetGameResponse)(nil),           // 17: edgereel.v1.SetGameResponse
-	(*SetOperatorRequest)(nil),        // 18: edgereel.v1.SetOperatorRequest
-	(*SetOperatorResponse)(nil),       // 19: edgereel.v1.SetOperatorResponse
-	(*ListOpenRoundsRequest)(nil),     // 20: edgereel.v1.ListOpenRoundsRequest
-	(*ListOpenRoundsResponse)(nil),    // 21: edgereel.v1.ListOpenRoundsResponse
-	(*OpenRound)(nil),                 // 22: edgereel.v1.OpenRound
-	(*ResolveRoundRequest)(nil),       // 23: edgereel.v1.ResolveRoundRequest
-	(*ResolveRoundResponse)(nil),      // 24: edgereel.v1.ResolveRoundResponse
-	(*FreezeRoundRequest)(nil),        // 25: edgereel.v1.FreezeRoundRequest
-	(*FreezeRoundResponse)(nil),       // 26: edgereel.v1.FreezeRoundResponse
-	(*PlayerBlock)(nil),               // 27: edgereel.v1.PlayerBlock
-	(*BlockPlayerRequest)(nil),        // 28: edgereel.v1.BlockPlayerRequest
-	(*BlockPlayerResponse)(nil),       // 29: edgereel.v1.BlockPlayerResponse
-	(*UnblockPlayerRequest)(nil),      // 30: edgereel.v1.UnblockPlayerRequest
-	(*UnblockPlayerResponse)(nil),     // 31: edgereel.v1.UnblockPlayerResponse
-	(*BlockedWallet)(nil),             // 32: edgereel.v1.BlockedWallet
-	(*LookUpTransactionRequest)(nil),  // 33: edgereel.v1.LookUpTransactionRequest
-	(*LookUpTransactionResponse)(nil), // 34: edgereel.v1.LookUpTransactionResponse
-	(*GetStatementRequest)(nil),       // 35: edgereel.v1.GetStatementRequest
-	(*GetStatementResponse)(nil),      // 36: edgereel.v1.GetStatementResponse
-	(*StatementLine)(nil),             // 37: edgereel.v1.StatementLine
-	(*ConfirmClocksRequest)(nil),      // 38: edgereel.v1.ConfirmClocksRequest
-	(*ConfirmClocksResponse)(nil),     // 39: edgereel.v1.ConfirmClocksResponse
-	(*RevealSeedsRequest)(nil),        // 40: edgereel.v1.RevealSeedsRequest
-	(*RevealSeedsResponse)(nil),       // 41: edgereel.v1.RevealSeedsResponse
-	nil,                               // 42: edgereel.v1.StatementLine.LimitsEntry
-	(*Wallet)(nil),                    // 43: edgereel.v1.Wallet
-	(*Position)(nil),                  // 44: edgereel.v1.Position
-	(*CasinoDebt)(nil),                // 45: edgereel.v1.CasinoDebt
-	(*ErrorDetail)(nil),               // 46: edgereel.v1.ErrorDetail
-	(*Round)(nil),                     // 47: edgereel.v1.Round
-	(*BlockRecord)(nil),               // 48: edgereel.v1.BlockRecord
-	(*JackpotPrize)(nil),              // 49: edgereel.v1.JackpotPrize
+	(*SeenGameStops)(nil),             // 17: edgereel.v1.SeenGameStops
+	(*GameStop)(nil),                  // 18: edgereel.v1.GameStop
+	(*SetGameResponse)(nil),           // 19: edgereel.v1.SetGameResponse
+	(*SetOperatorRequest)(nil),        // 20: edgereel.v1.SetOperatorRequest
+	(*SetOperatorResponse)(nil),       // 21: edgereel.v1.SetOperatorResponse
+	(*ListOpenRoundsRequest)(nil),     // 22: edgereel.v1.ListOpenRoundsRequest
+	(*ListOpenRoundsResponse)(nil),    // 23: edgereel.v1.ListOpenRoundsResponse
+	(*OpenRound)(nil),                 // 24: edgereel.v1.OpenRound
+	(*ResolveRoundRequest)(nil),       // 25: edgereel.v1.ResolveRoundRequest
+	(*ResolveRoundResponse)(nil),      // 26: edgereel.v1.ResolveRoundResponse
+	(*FreezeRoundRequest)(nil),        // 27: edgereel.v1.FreezeRoundRequest
+	(*FreezeRoundResponse)(nil),       // 28: edgereel.v1.FreezeRoundResponse
+	(*PlayerBlock)(nil),               // 29: edgereel.v1.PlayerBlock
+	(*BlockPlayerRequest)(nil),        // 30: edgereel.v1.BlockPlayerRequest
+	(*BlockPlayerResponse)(nil),       // 31: edgereel.v1.BlockPlayerResponse
+	(*UnblockPlayerRequest)(nil),      // 32: edgereel.v1.UnblockPlayerRequest
+	(*UnblockPlayerResponse)(nil),     // 33: edgereel.v1.UnblockPlayerResponse
+	(*BlockedWallet)(nil),             // 34: edgereel.v1.BlockedWallet
+	(*LookUpTransactionRequest)(nil),  // 35: edgereel.v1.LookUpTransactionRequest
+	(*LookUpTransactionResponse)(nil), // 36: edgereel.v1.LookUpTransactionResponse
+	(*GetStatementRequest)(nil),       // 37: edgereel.v1.GetStatementRequest
+	(*GetStatementResponse)(nil),      // 38: edgereel.v1.GetStatementResponse
+	(*StatementLine)(nil),             // 39: edgereel.v1.StatementLine
+	(*ConfirmClocksRequest)(nil),      // 40: edgereel.v1.ConfirmClocksRequest
+	(*ConfirmClocksResponse)(nil),     // 41: edgereel.v1.ConfirmClocksResponse
+	(*RevealSeedsRequest)(nil),        // 42: edgereel.v1.RevealSeedsRequest
+	(*RevealSeedsResponse)(nil),       // 43: edgereel.v1.RevealSeedsResponse
+	nil,                               // 44: edgereel.v1.StatementLine.LimitsEntry
+	(*Wallet)(nil),                    // 45: edgereel.v1.Wallet
+	(*Position)(nil),                  // 46: edgereel.v1.Position
+	(*CasinoDebt)(nil),                // 47: edgereel.v1.CasinoDebt
+	(*ErrorDetail)(nil),               // 48: edgereel.v1.ErrorDetail
+	(*Round)(nil),                     // 49: edgereel.v1.Round
+	(*BlockRecord)(nil),               // 50: edgereel.v1.BlockRecord
+	(*JackpotPrize)(nil),              // 51: edgereel.v1.JackpotPrize
 }
 var file_edgereel_v1_operator_proto_depIdxs = []int32{
-	43, // 0: edgereel.v1.OpenWalletResponse.wallet:type_name -> edgereel.v1.Wallet
-	44, // 1: edgereel.v1.OpenWalletResponse.position:type_name -> edgereel.v1.Position
-	43, // 2: edgereel.v1.OperatorGetWalletResponse.wallet:type_name -> edgereel.v1.Wallet
-	44, // 3: edgereel.v1.OperatorGetWalletResponse.position:type_name -> edgereel.v1.Position
-	27, // 4: edgereel.v1.OperatorGetWalletResponse.block:type_name -> edgereel.v1.PlayerBlock
+	45, // 0: edgereel.v1.OpenWalletResponse.wallet:type_name -> edgereel.v1.Wallet
+	46, // 1: edgereel.v1.OpenWalletResponse.position:type_name -> edgereel.v1.Position
+	45, // 2: edgereel.v1.OperatorGetWalletResponse.wallet:type_name -> edgereel.v1.Wallet
+	46, // 3: edgereel.v1.OperatorGetWalletResponse.position:type_name -> edgereel.v1.Position
+	29, // 4: edgereel.v1.OperatorGetWalletResponse.block:type_name -> edgereel.v1.PlayerBlock
 	6,  // 5: edgereel.v1.OperatorGetWalletResponse.play_check:type_name -> edgereel.v1.PlayCheck
-	45, // 6: edgereel.v1.OperatorGetWalletResponse.casino_debt:type_name -> edgereel.v1.CasinoDebt
+	47, // 6: edgereel.v1.OperatorGetWalletResponse.casino_debt:type_name -> edgereel.v1.CasinoDebt
 	7,  // 7: edgereel.v1.PlayCheck.rounds:type_name -> edgereel.v1.RoundCheck
-	46, // 8: edgereel.v1.RoundCheck.refusal:type_name -> edgereel.v1.ErrorDetail
-	44, // 9: edgereel.v1.CashResponse.position:type_name -> edgereel.v1.Position
-	44, // 10: edgereel.v1.SetGameResponse.positions:type_name -> edgereel.v1.Position
-	44, // 11: edgereel.v1.SetOperatorResponse.positions:type_name -> edgereel.v1.Position
-	22, // 12: edgereel.v1.ListOpenRoundsResponse.rounds:type_name -> edgereel.v1.OpenRound
-	44, // 13: edgereel.v1.ListOpenRoundsResponse.positions:type_name -> edgereel.v1.Position
-	47, // 14: edgereel.v1.OpenRound.round:type_name -> edgereel.v1.Round
-	0,  // 15: edgereel.v1.ResolveRoundRequest.resolution:type_name -> edgereel.v1.Resolution
-	44, // 16: edgereel.v1.ResolveRoundResponse.position:type_name -> edgereel.v1.Position
-	44, // 17: edgereel.v1.FreezeRoundResponse.position:type_name -> edgereel.v1.Position
-	32, // 18: edgereel.v1.BlockPlayerResponse.wallets:type_name -> edgereel.v1.BlockedWallet
-	48, // 19: edgereel.v1.BlockPlayerResponse.blocks:type_name -> edgereel.v1.BlockRecord
-	32, // 20: edgereel.v1.UnblockPlayerResponse.wallets:type_name -> edgereel.v1.BlockedWallet
-	48, // 21: edgereel.v1.UnblockPlayerResponse.blocks:type_name -> edgereel.v1.BlockRecord
-	43, // 22: edgereel.v1.BlockedWallet.wallet:type_name -> edgereel.v1.Wallet
-	44, // 23: edgereel.v1.BlockedWallet.position:type_name -> edgereel.v1.Position
-	27, // 24: edgereel.v1.BlockedWallet.block:type_name -> edgereel.v1.PlayerBlock
-	1,  // 25: edgereel.v1.LookUpTransactionResponse.state:type_name -> edgereel.v1.TransactionState
-	37, // 26: edgereel.v1.LookUpTransactionResponse.transaction:type_name -> edgereel.v1.StatementLine
-	37, // 27: edgereel.v1.LookUpTransactionResponse.reversal:type_name -> edgereel.v1.StatementLine
-	44, // 28: edgereel.v1.LookUpTransactionResponse.position:type_name -> edgereel.v1.Position
-	37, // 29: edgereel.v1.GetStatementResponse.lines:type_name -> edgereel.v1.StatementLine
-	44, // 30: edgereel.v1.GetStatementResponse.position:type_name -> edgereel.v1.Position
-	42, // 31: edgereel.v1.StatementLine.limits:type_name -> edgereel.v1.StatementLine.LimitsEntry
-	49, // 32: edgereel.v1.StatementLine.jackpot:type_name -> edgereel.v1.JackpotPrize
-	44, // 33: edgereel.v1.ConfirmClocksResponse.positions:type_name -> edgereel.v1.Position
-	44, // 34: edgereel.v1.RevealSeedsResponse.positions:type_name -> edgereel.v1.Position
-	2,  // 35: edgereel.v1.OperatorService.OpenWallet:input_type -> edgereel.v1.OpenWalletRequest
-	4,  // 36: edgereel.v1.OperatorService.GetWallet:input_type -> edgereel.v1.OperatorGetWalletRequest
-	8,  // 37: edgereel.v1.OperatorService.Deposit:input_type -> edgereel.v1.DepositRequest
-	9,  // 38: edgereel.v1.OperatorService.Withdraw:input_type -> edgereel.v1.WithdrawRequest
-	10, // 39: edgereel.v1.OperatorService.Reverse:input_type -> edgereel.v1.ReverseRequest
-	11, // 40: edgereel.v1.OperatorService.Chargeback:input_type -> edgereel.v1.ChargebackRequest
-	12, // 41: edgereel.v1.OperatorService.Correct:input_type -> edgereel.v1.CorrectRequest
-	14, // 42: edgereel.v1.OperatorService.IssuePlayerToken:input_type -> edgereel.v1.IssuePlayerTokenRequest
-	16, // 43: edgereel.v1.OperatorService.SetGame:input_type -> edgereel.v1.SetGameRequest
-	20, // 44: edgereel.v1.OperatorService.ListOpenRounds:input_type -> edgereel.v1.ListOpenRoundsRequest
-	23, // 45: edgereel.v1.OperatorService.ResolveRound:input_type -> edgereel.v1.ResolveRoundRequest
-	25, // 46: edgereel.v1.OperatorService.FreezeRound:input_type -> edgereel.v1.FreezeRoundRequest
-	18, // 47: edgereel.v1.OperatorService.SetOperator:input_type -> edgereel.v1.SetOperatorRequest
-	33, // 48: edgereel.v1.OperatorService.LookUpTransaction:input_type -> edgereel.v1.LookUpTransactionRequest
-	35, // 49: edgereel.v1.OperatorService.GetStatement:input_type -> edgereel.v1.GetStatementRequest
-	28, // 50: edgereel.v1.OperatorService.BlockPlayer:input_type -> edgereel.v1.BlockPlayerRequest
-	30, // 51: edgereel.v1.OperatorService.UnblockPlayer:input_type -> edgereel.v1.UnblockPlayerRequest
-	38, // 52: edgereel.v1.OperatorService.ConfirmClocks:input_type -> edgereel.v1.ConfirmClocksRequest
-	40, // 53: edgereel.v1.OperatorService.RevealSeeds:input_type -> edgereel.v1.RevealSeedsRequest
-	3,  // 54: edgereel.v1.OperatorService.OpenWallet:output_type -> edgereel.v1.OpenWalletResponse
-	5,  // 55: edgereel.v1.OperatorService.GetWallet:output_type -> edgereel.v1.OperatorGetWalletResponse
-	13, // 56: edgereel.v1.OperatorService.Deposit:output_type -> edgereel.v1.CashResponse
-	13, // 57: edgereel.v1.OperatorService.Withdraw:output_type -> edgereel.v1.CashResponse
-	13, // 58: edgereel.v1.OperatorService.Reverse:output_type -> edgereel.v1.CashResponse
-	13, // 59: edgereel.v1.OperatorService.Chargeback:output_type -> edgereel.v1.CashResponse
-	13, // 60: edgereel.v1.OperatorService.Correct:output_type -> edgereel.v1.CashResponse
-	15, // 61: edgereel.v1.OperatorService.IssuePlayerToken:output_type -> edgereel.v1.IssuePlayerTokenResponse
-	17, // 62: edgereel.v1.OperatorService.SetGame:output_type -> edgereel.v1.SetGameResponse
-	21, // 63: edgereel.v1.OperatorService.ListOpenRounds:output_type -> edgereel.v1.ListOpenRoundsResponse
-	24, // 64: edgereel.v1.OperatorService.ResolveRound:output_type -> edgereel.v1.ResolveRoundResponse
-	26, // 65: edgereel.v1.OperatorService.FreezeRound:output_type -> edgereel.v1.FreezeRoundResponse
-	19, // 66: edgereel.v1.OperatorService.SetOperator:output_type -> edgereel.v1.SetOperatorResponse
-	34, // 67: edgereel.v1.OperatorService.LookUpTransaction:output_type -> edgereel.v1.LookUpTransactionResponse
-	36, // 68: edgereel.v1.OperatorService.GetStatement:output_type -> edgereel.v1.GetStatementResponse
-	29, // 69: edgereel.v1.OperatorService.BlockPlayer:output_type -> edgereel.v1.BlockPlayerResponse
-	31, // 70: edgereel.v1.OperatorService.UnblockPlayer:output_type -> edgereel.v1.UnblockPlayerResponse
-	39, // 71: edgereel.v1.OperatorService.ConfirmClocks:output_type -> edgereel.v1.ConfirmClocksResponse
-	41, // 72: edgereel.v1.OperatorService.RevealSeeds:output_type -> edgereel.v1.RevealSeedsResponse
-	54, // [54:73] is the sub-list for method output_type
-	35, // [35:54] is the sub-list for method input_type
-	35, // [35:35] is the sub-list for extension type_name
-	35, // [35:35] is the sub-list for extension extendee
-	0,  // [0:35] is the sub-list for field type_name
+	48, // 8: edgereel.v1.RoundCheck.refusal:type_name -> edgereel.v1.ErrorDetail
+	46, // 9: edgereel.v1.CashResponse.position:type_name -> edgereel.v1.Position
+	17, // 10: edgereel.v1.SetGameRequest.seen:type_name -> edgereel.v1.SeenGameStops
+	18, // 11: edgereel.v1.SeenGameStops.stops:type_name -> edgereel.v1.GameStop
+	46, // 12: edgereel.v1.SetGameResponse.positions:type_name -> edgereel.v1.Position
+	46, // 13: edgereel.v1.SetOperatorResponse.positions:type_name -> edgereel.v1.Position
+	24, // 14: edgereel.v1.ListOpenRoundsResponse.rounds:type_name -> edgereel.v1.OpenRound
+	46, // 15: edgereel.v1.ListOpenRoundsResponse.positions:type_name -> edgereel.v1.Position
+	49, // 16: edgereel.v1.OpenRound.round:type_name -> edgereel.v1.Round
+	0,  // 17: edgereel.v1.ResolveRoundRequest.resolution:type_name -> edgereel.v1.Resolution
+	46, // 18: edgereel.v1.ResolveRoundResponse.position:type_name -> edgereel.v1.Position
+	46, // 19: edgereel.v1.FreezeRoundResponse.position:type_name -> edgereel.v1.Position
+	34, // 20: edgereel.v1.BlockPlayerResponse.wallets:type_name -> edgereel.v1.BlockedWallet
+	50, // 21: edgereel.v1.BlockPlayerResponse.blocks:type_name -> edgereel.v1.BlockRecord
+	34, // 22: edgereel.v1.UnblockPlayerResponse.wallets:type_name -> edgereel.v1.BlockedWallet
+	50, // 23: edgereel.v1.UnblockPlayerResponse.blocks:type_name -> edgereel.v1.BlockRecord
+	45, // 24: edgereel.v1.BlockedWallet.wallet:type_name -> edgereel.v1.Wallet
+	46, // 25: edgereel.v1.BlockedWallet.position:type_name -> edgereel.v1.Position
+	29, // 26: edgereel.v1.BlockedWallet.block:type_name -> edgereel.v1.PlayerBlock
+	1,  // 27: edgereel.v1.LookUpTransactionResponse.state:type_name -> edgereel.v1.TransactionState
+	39, // 28: edgereel.v1.LookUpTransactionResponse.transaction:type_name -> edgereel.v1.StatementLine
+	39, // 29: edgereel.v1.LookUpTransactionResponse.reversal:type_name -> edgereel.v1.StatementLine
+	46, // 30: edgereel.v1.LookUpTransactionResponse.position:type_name -> edgereel.v1.Position
+	39, // 31: edgereel.v1.GetStatementResponse.lines:type_name -> edgereel.v1.StatementLine
+	46, // 32: edgereel.v1.GetStatementResponse.position:type_name -> edgereel.v1.Position
+	44, // 33: edgereel.v1.StatementLine.limits:type_name -> edgereel.v1.StatementLine.LimitsEntry
+	51, // 34: edgereel.v1.StatementLine.jackpot:type_name -> edgereel.v1.JackpotPrize
+	46, // 35: edgereel.v1.ConfirmClocksResponse.positions:type_name -> edgereel.v1.Position
+	46, // 36: edgereel.v1.RevealSeedsResponse.positions:type_name -> edgereel.v1.Position
+	2,  // 37: edgereel.v1.OperatorService.OpenWallet:input_type -> edgereel.v1.OpenWalletRequest
+	4,  // 38: edgereel.v1.OperatorService.GetWallet:input_type -> edgereel.v1.OperatorGetWalletRequest
+	8,  // 39: edgereel.v1.OperatorService.Deposit:input_type -> edgereel.v1.DepositRequest
+	9,  // 40: edgereel.v1.OperatorService.Withdraw:input_type -> edgereel.v1.WithdrawRequest
+	10, // 41: edgereel.v1.OperatorService.Reverse:input_type -> edgereel.v1.ReverseRequest
+	11, // 42: edgereel.v1.OperatorService.Chargeback:input_type -> edgereel.v1.ChargebackRequest
+	12, // 43: edgereel.v1.OperatorService.Correct:input_type -> edgereel.v1.CorrectRequest
+	14, // 44: edgereel.v1.OperatorService.IssuePlayerToken:input_type -> edgereel.v1.IssuePlayerTokenRequest
+	16, // 45: edgereel.v1.OperatorService.SetGame:input_type -> edgereel.v1.SetGameRequest
+	22, // 46: edgereel.v1.OperatorService.ListOpenRounds:input_type -> edgereel.v1.ListOpenRoundsRequest
+	25, // 47: edgereel.v1.OperatorService.ResolveRound:input_type -> edgereel.v1.ResolveRoundRequest
+	27, // 48: edgereel.v1.OperatorService.FreezeRound:input_type -> edgereel.v1.FreezeRoundRequest
+	20, // 49: edgereel.v1.OperatorService.SetOperator:input_type -> edgereel.v1.SetOperatorRequest
+	35, // 50: edgereel.v1.OperatorService.LookUpTransaction:input_type -> edgereel.v1.LookUpTransactionRequest
+	37, // 51: edgereel.v1.OperatorService.GetStatement:input_type -> edgereel.v1.GetStatementRequest
+	30, // 52: edgereel.v1.OperatorService.BlockPlayer:input_type -> edgereel.v1.BlockPlayerRequest
+	32, // 53: edgereel.v1.OperatorService.UnblockPlayer:input_type -> edgereel.v1.UnblockPlayerRequest
+	40, // 54: edgereel.v1.OperatorService.ConfirmClocks:input_type -> edgereel.v1.ConfirmClocksRequest
+	42, // 55: edgereel.v1.OperatorService.RevealSeeds:input_type -> edgereel.v1.RevealSeedsRequest
+	3,  // 56: edgereel.v1.OperatorService.OpenWallet:output_type -> edgereel.v1.OpenWalletResponse
+	5,  // 57: edgereel.v1.OperatorService.GetWallet:output_type -> edgereel.v1.OperatorGetWalletResponse
+	13, // 58: edgereel.v1.OperatorService.Deposit:output_type -> edgereel.v1.CashResponse
+	13, // 59: edgereel.v1.OperatorService.Withdraw:output_type -> edgereel.v1.CashResponse
+	13, // 60: edgereel.v1.OperatorService.Reverse:output_type -> edgereel.v1.CashResponse
+	13, // 61: edgereel.v1.OperatorService.Chargeback:output_type -> edgereel.v1.CashResponse
+	13, // 62: edgereel.v1.OperatorService.Correct:output_type -> edgereel.v1.CashResponse
+	15, // 63: edgereel.v1.OperatorService.IssuePlayerToken:output_type -> edgereel.v1.IssuePlayerTokenResponse
+	19, // 64: edgereel.v1.OperatorService.SetGame:output_type -> edgereel.v1.SetGameResponse
+	23, // 65: edgereel.v1.OperatorService.ListOpenRounds:output_type -> edgereel.v1.ListOpenRoundsResponse
+	26, // 66: edgereel.v1.OperatorService.ResolveRound:output_type -> edgereel.v1.ResolveRoundResponse
+	28, // 67: edgereel.v1.OperatorService.FreezeRound:output_type -> edgereel.v1.FreezeRoundResponse
+	21, // 68: edgereel.v1.OperatorService.SetOperator:output_type -> edgereel.v1.SetOperatorResponse
+	36, // 69: edgereel.v1.OperatorService.LookUpTransaction:output_type -> edgereel.v1.LookUpTransactionResponse
+	38, // 70: edgereel.v1.OperatorService.GetStatement:output_type -> edgereel.v1.GetStatementResponse
+	31, // 71: edgereel.v1.OperatorService.BlockPlayer:output_type -> edgereel.v1.BlockPlayerResponse
+	33, // 72: edgereel.v1.OperatorService.UnblockPlayer:output_type -> edgereel.v1.UnblockPlayerResponse
+	41, // 73: edgereel.v1.OperatorService.ConfirmClocks:output_type -> edgereel.v1.ConfirmClocksResponse
+	43, // 74: edgereel.v1.OperatorService.RevealSeeds:output_type -> edgereel.v1.RevealSeedsResponse
+	56, // [56:75] is the sub-list for method output_type
+	37, // [37:56] is the sub-list for method input_type
+	37, // [37:37] is the sub-list for extension type_name
+	37, // [37:37] is the sub-list for extension extendee
+	0,  // [0:37] is the sub-list for field type_name
 }
 
 func init() { file_edgereel_v1_operator_proto_init() }
@@ -4010,14 +4169,14 @@ func file_edgereel_v1_operator_proto_init() {
 	file_edgereel_v1_outbox_proto_init()
 	file_edgereel_v1_protection_proto_init()
 	file_edgereel_v1_operator_proto_msgTypes[11].OneofWrappers = []any{}
-	file_edgereel_v1_operator_proto_msgTypes[16].OneofWrappers = []any{}
+	file_edgereel_v1_operator_proto_msgTypes[18].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edgereel_v1_operator_proto_rawDesc), len(file_edgereel_v1_operator_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   41,
+			NumMessages:   43,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

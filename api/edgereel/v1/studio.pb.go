@@ -1202,9 +1202,19 @@ type Release struct {
 	// Every change of the front end and rules that this release's players get, oldest first.
 	Switches []*RevisionSwitch `protobuf:"bytes,25,rep,name=switches,proto3" json:"switches,omitempty"`
 	// A promotion has replaced it, so a rollback can make it live again until someone retires it.
-	Replaced      bool `protobuf:"varint,26,opt,name=replaced,proto3" json:"replaced,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Replaced bool `protobuf:"varint,26,opt,name=replaced,proto3" json:"replaced,omitempty"`
+	// Identifies everything that a decision on it depends on. See MoveReleaseRequest.
+	Etag string `protobuf:"bytes,27,opt,name=etag,proto3" json:"etag,omitempty"`
+	// The game's live version, which a promotion retires. For a revision, it is the version whose
+	// front end and rules are in force.
+	LiveVersion string `protobuf:"bytes,28,opt,name=live_version,json=liveVersion,proto3" json:"live_version,omitempty"`
+	// The version that a rollback of live_version restores, if there is one.
+	PreviousVersion string `protobuf:"bytes,29,opt,name=previous_version,json=previousVersion,proto3" json:"previous_version,omitempty"`
+	// A version that was live after previous_version, and that a rollback skips because someone
+	// has retired it.
+	SkippedVersion string `protobuf:"bytes,30,opt,name=skipped_version,json=skippedVersion,proto3" json:"skipped_version,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Release) Reset() {
@@ -1417,6 +1427,34 @@ func (x *Release) GetReplaced() bool {
 		return x.Replaced
 	}
 	return false
+}
+
+func (x *Release) GetEtag() string {
+	if x != nil {
+		return x.Etag
+	}
+	return ""
+}
+
+func (x *Release) GetLiveVersion() string {
+	if x != nil {
+		return x.LiveVersion
+	}
+	return ""
+}
+
+func (x *Release) GetPreviousVersion() string {
+	if x != nil {
+		return x.PreviousVersion
+	}
+	return ""
+}
+
+func (x *Release) GetSkippedVersion() string {
+	if x != nil {
+		return x.SkippedVersion
+	}
+	return ""
 }
 
 // ReleaseRevision is another front end or other rules for the module of a release.
@@ -1868,8 +1906,10 @@ type ShardRelease struct {
 	Tallies           []*ModeTally           `protobuf:"bytes,7,rep,name=tallies,proto3" json:"tallies,omitempty"`
 	// The replaced versions that a catalogue keeps in play.
 	PinnedVersions []string `protobuf:"bytes,8,rep,name=pinned_versions,json=pinnedVersions,proto3" json:"pinned_versions,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The game would be enabled, but an administrator has halted it.
+	Halted        bool `protobuf:"varint,9,opt,name=halted,proto3" json:"halted,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ShardRelease) Reset() {
@@ -1958,6 +1998,13 @@ func (x *ShardRelease) GetPinnedVersions() []string {
 	return nil
 }
 
+func (x *ShardRelease) GetHalted() bool {
+	if x != nil {
+		return x.Halted
+	}
+	return false
+}
+
 type ModeTally struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Version   string                 `protobuf:"bytes,1,opt,name=version,proto3" json:"version,omitempty"`
@@ -2035,6 +2082,114 @@ func (x *ModeTally) GetReturnX1000000() uint64 {
 	return 0
 }
 
+type ListGameStopsRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Empty lists the stops of all games.
+	Game          string `protobuf:"bytes,1,opt,name=game,proto3" json:"game,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListGameStopsRequest) Reset() {
+	*x = ListGameStopsRequest{}
+	mi := &file_edgereel_v1_studio_proto_msgTypes[26]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListGameStopsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListGameStopsRequest) ProtoMessage() {}
+
+func (x *ListGameStopsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_studio_proto_msgTypes[26]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListGameStopsRequest.ProtoReflect.Descriptor instead.
+func (*ListGameStopsRequest) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{26}
+}
+
+func (x *ListGameStopsRequest) GetGame() string {
+	if x != nil {
+		return x.Game
+	}
+	return ""
+}
+
+type ListGameStopsResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Sorted by game, with a halt before any quarantines.
+	Stops []*GameStop `protobuf:"bytes,1,rep,name=stops,proto3" json:"stops,omitempty"`
+	// The shards whose leaders responded.
+	Shards []uint32 `protobuf:"varint,2,rep,packed,name=shards,proto3" json:"shards,omitempty"`
+	// The other shards, whose stops are unknown.
+	SilentShards  []uint32 `protobuf:"varint,3,rep,packed,name=silent_shards,json=silentShards,proto3" json:"silent_shards,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListGameStopsResponse) Reset() {
+	*x = ListGameStopsResponse{}
+	mi := &file_edgereel_v1_studio_proto_msgTypes[27]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListGameStopsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListGameStopsResponse) ProtoMessage() {}
+
+func (x *ListGameStopsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_studio_proto_msgTypes[27]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListGameStopsResponse.ProtoReflect.Descriptor instead.
+func (*ListGameStopsResponse) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{27}
+}
+
+func (x *ListGameStopsResponse) GetStops() []*GameStop {
+	if x != nil {
+		return x.Stops
+	}
+	return nil
+}
+
+func (x *ListGameStopsResponse) GetShards() []uint32 {
+	if x != nil {
+		return x.Shards
+	}
+	return nil
+}
+
+func (x *ListGameStopsResponse) GetSilentShards() []uint32 {
+	if x != nil {
+		return x.SilentShards
+	}
+	return nil
+}
+
 type GetBlobRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Digest        string                 `protobuf:"bytes,1,opt,name=digest,proto3" json:"digest,omitempty"`
@@ -2045,7 +2200,7 @@ type GetBlobRequest struct {
 
 func (x *GetBlobRequest) Reset() {
 	*x = GetBlobRequest{}
-	mi := &file_edgereel_v1_studio_proto_msgTypes[26]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2057,7 +2212,7 @@ func (x *GetBlobRequest) String() string {
 func (*GetBlobRequest) ProtoMessage() {}
 
 func (x *GetBlobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_studio_proto_msgTypes[26]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2070,7 +2225,7 @@ func (x *GetBlobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBlobRequest.ProtoReflect.Descriptor instead.
 func (*GetBlobRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{26}
+	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *GetBlobRequest) GetDigest() string {
@@ -2097,7 +2252,7 @@ type GetBlobResponse struct {
 
 func (x *GetBlobResponse) Reset() {
 	*x = GetBlobResponse{}
-	mi := &file_edgereel_v1_studio_proto_msgTypes[27]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2109,7 +2264,7 @@ func (x *GetBlobResponse) String() string {
 func (*GetBlobResponse) ProtoMessage() {}
 
 func (x *GetBlobResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_studio_proto_msgTypes[27]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2122,7 +2277,7 @@ func (x *GetBlobResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBlobResponse.ProtoReflect.Descriptor instead.
 func (*GetBlobResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{27}
+	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *GetBlobResponse) GetData() []byte {
@@ -2155,14 +2310,18 @@ type MoveReleaseRequest struct {
 	AcceptReport string `protobuf:"bytes,7,opt,name=accept_report,json=acceptReport,proto3" json:"accept_report,omitempty"`
 	// Instead of a move: the mode whose RTP alarm is cleared, which also lifts its
 	// suspension. It requires a reason, and "to" must be empty.
-	ClearAlarm    string `protobuf:"bytes,8,opt,name=clear_alarm,json=clearAlarm,proto3" json:"clear_alarm,omitempty"`
+	ClearAlarm string `protobuf:"bytes,8,opt,name=clear_alarm,json=clearAlarm,proto3" json:"clear_alarm,omitempty"`
+	// The etag of the release as the decision's author saw it. If the release has another one by
+	// now, the request fails with "stale". With an etag, the request is safe to repeat: a decision
+	// that was applied succeeds again without any effect.
+	Etag          string `protobuf:"bytes,9,opt,name=etag,proto3" json:"etag,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *MoveReleaseRequest) Reset() {
 	*x = MoveReleaseRequest{}
-	mi := &file_edgereel_v1_studio_proto_msgTypes[28]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2174,7 +2333,7 @@ func (x *MoveReleaseRequest) String() string {
 func (*MoveReleaseRequest) ProtoMessage() {}
 
 func (x *MoveReleaseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_studio_proto_msgTypes[28]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2187,7 +2346,7 @@ func (x *MoveReleaseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveReleaseRequest.ProtoReflect.Descriptor instead.
 func (*MoveReleaseRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{28}
+	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *MoveReleaseRequest) GetGame() string {
@@ -2246,6 +2405,13 @@ func (x *MoveReleaseRequest) GetClearAlarm() string {
 	return ""
 }
 
+func (x *MoveReleaseRequest) GetEtag() string {
+	if x != nil {
+		return x.Etag
+	}
+	return ""
+}
+
 type MoveReleaseResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Release       *Release               `protobuf:"bytes,1,opt,name=release,proto3" json:"release,omitempty"`
@@ -2255,7 +2421,7 @@ type MoveReleaseResponse struct {
 
 func (x *MoveReleaseResponse) Reset() {
 	*x = MoveReleaseResponse{}
-	mi := &file_edgereel_v1_studio_proto_msgTypes[29]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2267,7 +2433,7 @@ func (x *MoveReleaseResponse) String() string {
 func (*MoveReleaseResponse) ProtoMessage() {}
 
 func (x *MoveReleaseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_studio_proto_msgTypes[29]
+	mi := &file_edgereel_v1_studio_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2280,7 +2446,7 @@ func (x *MoveReleaseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveReleaseResponse.ProtoReflect.Descriptor instead.
 func (*MoveReleaseResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{29}
+	return file_edgereel_v1_studio_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *MoveReleaseResponse) GetRelease() *Release {
@@ -2294,7 +2460,7 @@ var File_edgereel_v1_studio_proto protoreflect.FileDescriptor
 
 const file_edgereel_v1_studio_proto_rawDesc = "" +
 	"\n" +
-	"\x18edgereel/v1/studio.proto\x12\vedgereel.v1\x1a\x18edgereel/v1/player.proto\"\xb3\x01\n" +
+	"\x18edgereel/v1/studio.proto\x12\vedgereel.v1\x1a\x1aedgereel/v1/operator.proto\x1a\x18edgereel/v1/player.proto\"\xb3\x01\n" +
 	"\tStudioKey\x12\x15\n" +
 	"\x06key_id\x18\x01 \x01(\tR\x05keyId\x12\x1d\n" +
 	"\n" +
@@ -2378,7 +2544,7 @@ const file_edgereel_v1_studio_proto_rawDesc = "" +
 	"\fshare_x10000\x18\x05 \x01(\rR\vshareX10000\x12\x14\n" +
 	"\x05actor\x18\x06 \x01(\tR\x05actor\x12'\n" +
 	"\x0fperson_verified\x18\a \x01(\bR\x0epersonVerified\x12'\n" +
-	"\x0faccepted_report\x18\b \x01(\tR\x0eacceptedReport\"\xfb\x06\n" +
+	"\x0faccepted_report\x18\b \x01(\tR\x0eacceptedReport\"\x86\b\n" +
 	"\aRelease\x12\x12\n" +
 	"\x04game\x18\x01 \x01(\tR\x04game\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\tR\aversion\x12\x16\n" +
@@ -2406,7 +2572,11 @@ const file_edgereel_v1_studio_proto_rawDesc = "" +
 	"\arevises\x18\x17 \x01(\tR\arevises\x12:\n" +
 	"\trevisions\x18\x18 \x03(\v2\x1c.edgereel.v1.ReleaseRevisionR\trevisions\x127\n" +
 	"\bswitches\x18\x19 \x03(\v2\x1b.edgereel.v1.RevisionSwitchR\bswitches\x12\x1a\n" +
-	"\breplaced\x18\x1a \x01(\bR\breplaced\"b\n" +
+	"\breplaced\x18\x1a \x01(\bR\breplaced\x12\x12\n" +
+	"\x04etag\x18\x1b \x01(\tR\x04etag\x12!\n" +
+	"\flive_version\x18\x1c \x01(\tR\vliveVersion\x12)\n" +
+	"\x10previous_version\x18\x1d \x01(\tR\x0fpreviousVersion\x12'\n" +
+	"\x0fskipped_version\x18\x1e \x01(\tR\x0eskippedVersion\"b\n" +
 	"\x0fReleaseRevision\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\tR\aversion\x125\n" +
 	"\tlast_step\x18\x02 \x01(\v2\x18.edgereel.v1.ReleaseStepR\blastStep\"?\n" +
@@ -2434,7 +2604,7 @@ const file_edgereel_v1_studio_proto_rawDesc = "" +
 	"\x12GetReleaseResponse\x12.\n" +
 	"\arelease\x18\x01 \x01(\v2\x14.edgereel.v1.ReleaseR\arelease\x121\n" +
 	"\x06shards\x18\x02 \x03(\v2\x19.edgereel.v1.ShardReleaseR\x06shards\x12#\n" +
-	"\rsilent_shards\x18\x03 \x03(\rR\fsilentShards\"\xb5\x02\n" +
+	"\rsilent_shards\x18\x03 \x03(\rR\fsilentShards\"\xcd\x02\n" +
 	"\fShardRelease\x12\x14\n" +
 	"\x05shard\x18\x01 \x01(\rR\x05shard\x12!\n" +
 	"\flive_version\x18\x02 \x01(\tR\vliveVersion\x12%\n" +
@@ -2443,19 +2613,26 @@ const file_edgereel_v1_studio_proto_rawDesc = "" +
 	"\aenabled\x18\x05 \x01(\bR\aenabled\x12 \n" +
 	"\vquarantined\x18\x06 \x01(\bR\vquarantined\x120\n" +
 	"\atallies\x18\a \x03(\v2\x16.edgereel.v1.ModeTallyR\atallies\x12'\n" +
-	"\x0fpinned_versions\x18\b \x03(\tR\x0epinnedVersions\"\x98\x01\n" +
+	"\x0fpinned_versions\x18\b \x03(\tR\x0epinnedVersions\x12\x16\n" +
+	"\x06halted\x18\t \x01(\bR\x06halted\"\x98\x01\n" +
 	"\tModeTally\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\tR\aversion\x12\x12\n" +
 	"\x04mode\x18\x02 \x01(\tR\x04mode\x12\x16\n" +
 	"\x06rounds\x18\x03 \x01(\x04R\x06rounds\x12\x1c\n" +
 	"\tincidents\x18\x04 \x01(\x04R\tincidents\x12'\n" +
-	"\x0freturn_x1000000\x18\x05 \x01(\x04R\x0ereturnX1000000\"@\n" +
+	"\x0freturn_x1000000\x18\x05 \x01(\x04R\x0ereturnX1000000\"*\n" +
+	"\x14ListGameStopsRequest\x12\x12\n" +
+	"\x04game\x18\x01 \x01(\tR\x04game\"\x81\x01\n" +
+	"\x15ListGameStopsResponse\x12+\n" +
+	"\x05stops\x18\x01 \x03(\v2\x15.edgereel.v1.GameStopR\x05stops\x12\x16\n" +
+	"\x06shards\x18\x02 \x03(\rR\x06shards\x12#\n" +
+	"\rsilent_shards\x18\x03 \x03(\rR\fsilentShards\"@\n" +
 	"\x0eGetBlobRequest\x12\x16\n" +
 	"\x06digest\x18\x01 \x01(\tR\x06digest\x12\x16\n" +
 	"\x06offset\x18\x02 \x01(\x04R\x06offset\"9\n" +
 	"\x0fGetBlobResponse\x12\x12\n" +
 	"\x04data\x18\x01 \x01(\fR\x04data\x12\x12\n" +
-	"\x04size\x18\x02 \x01(\x04R\x04size\"\xeb\x01\n" +
+	"\x04size\x18\x02 \x01(\x04R\x04size\"\xff\x01\n" +
 	"\x12MoveReleaseRequest\x12\x12\n" +
 	"\x04game\x18\x01 \x01(\tR\x04game\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\tR\aversion\x12\x0e\n" +
@@ -2465,9 +2642,10 @@ const file_edgereel_v1_studio_proto_rawDesc = "" +
 	"\x06reason\x18\x06 \x01(\tR\x06reason\x12#\n" +
 	"\raccept_report\x18\a \x01(\tR\facceptReport\x12\x1f\n" +
 	"\vclear_alarm\x18\b \x01(\tR\n" +
-	"clearAlarm\"E\n" +
+	"clearAlarm\x12\x12\n" +
+	"\x04etag\x18\t \x01(\tR\x04etag\"E\n" +
 	"\x13MoveReleaseResponse\x12.\n" +
-	"\arelease\x18\x01 \x01(\v2\x14.edgereel.v1.ReleaseR\arelease2\xe1\x05\n" +
+	"\arelease\x18\x01 \x01(\v2\x14.edgereel.v1.ReleaseR\arelease2\xb9\x06\n" +
 	"\rStudioService\x12S\n" +
 	"\fAddStudioKey\x12 .edgereel.v1.AddStudioKeyRequest\x1a!.edgereel.v1.AddStudioKeyResponse\x12\\\n" +
 	"\x0fRevokeStudioKey\x12#.edgereel.v1.RevokeStudioKeyRequest\x1a$.edgereel.v1.RevokeStudioKeyResponse\x12P\n" +
@@ -2476,7 +2654,8 @@ const file_edgereel_v1_studio_proto_rawDesc = "" +
 	"\x04Push\x12\x18.edgereel.v1.PushRequest\x1a\x19.edgereel.v1.PushResponse0\x01\x12S\n" +
 	"\fListReleases\x12 .edgereel.v1.ListReleasesRequest\x1a!.edgereel.v1.ListReleasesResponse\x12M\n" +
 	"\n" +
-	"GetRelease\x12\x1e.edgereel.v1.GetReleaseRequest\x1a\x1f.edgereel.v1.GetReleaseResponse\x12D\n" +
+	"GetRelease\x12\x1e.edgereel.v1.GetReleaseRequest\x1a\x1f.edgereel.v1.GetReleaseResponse\x12V\n" +
+	"\rListGameStops\x12!.edgereel.v1.ListGameStopsRequest\x1a\".edgereel.v1.ListGameStopsResponse\x12D\n" +
 	"\aGetBlob\x12\x1b.edgereel.v1.GetBlobRequest\x1a\x1c.edgereel.v1.GetBlobResponse\x12P\n" +
 	"\vMoveRelease\x12\x1f.edgereel.v1.MoveReleaseRequest\x1a .edgereel.v1.MoveReleaseResponseB9Z7github.com/edgereel/edgereel/api/edgereel/v1;edgereelv1b\x06proto3"
 
@@ -2492,7 +2671,7 @@ func file_edgereel_v1_studio_proto_rawDescGZIP() []byte {
 	return file_edgereel_v1_studio_proto_rawDescData
 }
 
-var file_edgereel_v1_studio_proto_msgTypes = make([]protoimpl.MessageInfo, 30)
+var file_edgereel_v1_studio_proto_msgTypes = make([]protoimpl.MessageInfo, 32)
 var file_edgereel_v1_studio_proto_goTypes = []any{
 	(*StudioKey)(nil),               // 0: edgereel.v1.StudioKey
 	(*Studio)(nil),                  // 1: edgereel.v1.Studio
@@ -2520,11 +2699,14 @@ var file_edgereel_v1_studio_proto_goTypes = []any{
 	(*GetReleaseResponse)(nil),      // 23: edgereel.v1.GetReleaseResponse
 	(*ShardRelease)(nil),            // 24: edgereel.v1.ShardRelease
 	(*ModeTally)(nil),               // 25: edgereel.v1.ModeTally
-	(*GetBlobRequest)(nil),          // 26: edgereel.v1.GetBlobRequest
-	(*GetBlobResponse)(nil),         // 27: edgereel.v1.GetBlobResponse
-	(*MoveReleaseRequest)(nil),      // 28: edgereel.v1.MoveReleaseRequest
-	(*MoveReleaseResponse)(nil),     // 29: edgereel.v1.MoveReleaseResponse
-	(*Mode)(nil),                    // 30: edgereel.v1.Mode
+	(*ListGameStopsRequest)(nil),    // 26: edgereel.v1.ListGameStopsRequest
+	(*ListGameStopsResponse)(nil),   // 27: edgereel.v1.ListGameStopsResponse
+	(*GetBlobRequest)(nil),          // 28: edgereel.v1.GetBlobRequest
+	(*GetBlobResponse)(nil),         // 29: edgereel.v1.GetBlobResponse
+	(*MoveReleaseRequest)(nil),      // 30: edgereel.v1.MoveReleaseRequest
+	(*MoveReleaseResponse)(nil),     // 31: edgereel.v1.MoveReleaseResponse
+	(*Mode)(nil),                    // 32: edgereel.v1.Mode
+	(*GameStop)(nil),                // 33: edgereel.v1.GameStop
 }
 var file_edgereel_v1_studio_proto_depIdxs = []int32{
 	0,  // 0: edgereel.v1.Studio.keys:type_name -> edgereel.v1.StudioKey
@@ -2534,7 +2716,7 @@ var file_edgereel_v1_studio_proto_depIdxs = []int32{
 	16, // 4: edgereel.v1.PushResponse.release:type_name -> edgereel.v1.Release
 	12, // 5: edgereel.v1.PushResponse.check:type_name -> edgereel.v1.CheckProgress
 	14, // 6: edgereel.v1.ReleaseReview.changes:type_name -> edgereel.v1.RulesChange
-	30, // 7: edgereel.v1.Release.modes:type_name -> edgereel.v1.Mode
+	32, // 7: edgereel.v1.Release.modes:type_name -> edgereel.v1.Mode
 	15, // 8: edgereel.v1.Release.history:type_name -> edgereel.v1.ReleaseStep
 	12, // 9: edgereel.v1.Release.check:type_name -> edgereel.v1.CheckProgress
 	13, // 10: edgereel.v1.Release.review:type_name -> edgereel.v1.ReleaseReview
@@ -2546,30 +2728,33 @@ var file_edgereel_v1_studio_proto_depIdxs = []int32{
 	16, // 16: edgereel.v1.GetReleaseResponse.release:type_name -> edgereel.v1.Release
 	24, // 17: edgereel.v1.GetReleaseResponse.shards:type_name -> edgereel.v1.ShardRelease
 	25, // 18: edgereel.v1.ShardRelease.tallies:type_name -> edgereel.v1.ModeTally
-	16, // 19: edgereel.v1.MoveReleaseResponse.release:type_name -> edgereel.v1.Release
-	2,  // 20: edgereel.v1.StudioService.AddStudioKey:input_type -> edgereel.v1.AddStudioKeyRequest
-	4,  // 21: edgereel.v1.StudioService.RevokeStudioKey:input_type -> edgereel.v1.RevokeStudioKeyRequest
-	6,  // 22: edgereel.v1.StudioService.ListStudios:input_type -> edgereel.v1.ListStudiosRequest
-	8,  // 23: edgereel.v1.StudioService.UploadChunk:input_type -> edgereel.v1.UploadChunkRequest
-	10, // 24: edgereel.v1.StudioService.Push:input_type -> edgereel.v1.PushRequest
-	20, // 25: edgereel.v1.StudioService.ListReleases:input_type -> edgereel.v1.ListReleasesRequest
-	22, // 26: edgereel.v1.StudioService.GetRelease:input_type -> edgereel.v1.GetReleaseRequest
-	26, // 27: edgereel.v1.StudioService.GetBlob:input_type -> edgereel.v1.GetBlobRequest
-	28, // 28: edgereel.v1.StudioService.MoveRelease:input_type -> edgereel.v1.MoveReleaseRequest
-	3,  // 29: edgereel.v1.StudioService.AddStudioKey:output_type -> edgereel.v1.AddStudioKeyResponse
-	5,  // 30: edgereel.v1.StudioService.RevokeStudioKey:output_type -> edgereel.v1.RevokeStudioKeyResponse
-	7,  // 31: edgereel.v1.StudioService.ListStudios:output_type -> edgereel.v1.ListStudiosResponse
-	9,  // 32: edgereel.v1.StudioService.UploadChunk:output_type -> edgereel.v1.UploadChunkResponse
-	11, // 33: edgereel.v1.StudioService.Push:output_type -> edgereel.v1.PushResponse
-	21, // 34: edgereel.v1.StudioService.ListReleases:output_type -> edgereel.v1.ListReleasesResponse
-	23, // 35: edgereel.v1.StudioService.GetRelease:output_type -> edgereel.v1.GetReleaseResponse
-	27, // 36: edgereel.v1.StudioService.GetBlob:output_type -> edgereel.v1.GetBlobResponse
-	29, // 37: edgereel.v1.StudioService.MoveRelease:output_type -> edgereel.v1.MoveReleaseResponse
-	29, // [29:38] is the sub-list for method output_type
-	20, // [20:29] is the sub-list for method input_type
-	20, // [20:20] is the sub-list for extension type_name
-	20, // [20:20] is the sub-list for extension extendee
-	0,  // [0:20] is the sub-list for field type_name
+	33, // 19: edgereel.v1.ListGameStopsResponse.stops:type_name -> edgereel.v1.GameStop
+	16, // 20: edgereel.v1.MoveReleaseResponse.release:type_name -> edgereel.v1.Release
+	2,  // 21: edgereel.v1.StudioService.AddStudioKey:input_type -> edgereel.v1.AddStudioKeyRequest
+	4,  // 22: edgereel.v1.StudioService.RevokeStudioKey:input_type -> edgereel.v1.RevokeStudioKeyRequest
+	6,  // 23: edgereel.v1.StudioService.ListStudios:input_type -> edgereel.v1.ListStudiosRequest
+	8,  // 24: edgereel.v1.StudioService.UploadChunk:input_type -> edgereel.v1.UploadChunkRequest
+	10, // 25: edgereel.v1.StudioService.Push:input_type -> edgereel.v1.PushRequest
+	20, // 26: edgereel.v1.StudioService.ListReleases:input_type -> edgereel.v1.ListReleasesRequest
+	22, // 27: edgereel.v1.StudioService.GetRelease:input_type -> edgereel.v1.GetReleaseRequest
+	26, // 28: edgereel.v1.StudioService.ListGameStops:input_type -> edgereel.v1.ListGameStopsRequest
+	28, // 29: edgereel.v1.StudioService.GetBlob:input_type -> edgereel.v1.GetBlobRequest
+	30, // 30: edgereel.v1.StudioService.MoveRelease:input_type -> edgereel.v1.MoveReleaseRequest
+	3,  // 31: edgereel.v1.StudioService.AddStudioKey:output_type -> edgereel.v1.AddStudioKeyResponse
+	5,  // 32: edgereel.v1.StudioService.RevokeStudioKey:output_type -> edgereel.v1.RevokeStudioKeyResponse
+	7,  // 33: edgereel.v1.StudioService.ListStudios:output_type -> edgereel.v1.ListStudiosResponse
+	9,  // 34: edgereel.v1.StudioService.UploadChunk:output_type -> edgereel.v1.UploadChunkResponse
+	11, // 35: edgereel.v1.StudioService.Push:output_type -> edgereel.v1.PushResponse
+	21, // 36: edgereel.v1.StudioService.ListReleases:output_type -> edgereel.v1.ListReleasesResponse
+	23, // 37: edgereel.v1.StudioService.GetRelease:output_type -> edgereel.v1.GetReleaseResponse
+	27, // 38: edgereel.v1.StudioService.ListGameStops:output_type -> edgereel.v1.ListGameStopsResponse
+	29, // 39: edgereel.v1.StudioService.GetBlob:output_type -> edgereel.v1.GetBlobResponse
+	31, // 40: edgereel.v1.StudioService.MoveRelease:output_type -> edgereel.v1.MoveReleaseResponse
+	31, // [31:41] is the sub-list for method output_type
+	21, // [21:31] is the sub-list for method input_type
+	21, // [21:21] is the sub-list for extension type_name
+	21, // [21:21] is the sub-list for extension extendee
+	0,  // [0:21] is the sub-list for field type_name
 }
 
 func init() { file_edgereel_v1_studio_proto_init() }
@@ -2577,6 +2762,7 @@ func file_edgereel_v1_studio_proto_init() {
 	if File_edgereel_v1_studio_proto != nil {
 		return
 	}
+	file_edgereel_v1_operator_proto_init()
 	file_edgereel_v1_player_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -2584,7 +2770,7 @@ func file_edgereel_v1_studio_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edgereel_v1_studio_proto_rawDesc), len(file_edgereel_v1_studio_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   30,
+			NumMessages:   32,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -23,11 +23,16 @@ const overview = "The calls for casino operators and game clients. Every node ac
 	"Every error states its effect and code in `details[0].debug`. Act on the effect, not on the HTTP status. " +
 	"If the effect is unknown or no response arrives, retry the identical request."
 
+// adminScheme is the credential of SetGame, which a provider's monitoring may call to halt a game.
+// It is not named after a role, because the other calls of administrators are not in the document.
+const adminScheme = "administrator"
+
 var securitySchemes = object{
 	token.RoleOperator:  object{"type": "http", "scheme": "bearer", "description": "An operator token."},
 	token.RolePlayer:    object{"type": "http", "scheme": "bearer", "description": "A player token from IssuePlayerToken, Redeem or Renew."},
 	token.RoleLaunch:    object{"type": "http", "scheme": "bearer", "description": "The single-use code in a launch URL."},
 	token.RoleRoundLink: object{"type": "http", "scheme": "bearer", "description": "The token in a URL from LinkRound."},
+	adminScheme:         object{"type": "http", "scheme": "bearer", "description": "An administrator's token."},
 	"signature": object{
 		"type": "apiKey", "in": "header", "name": "Edgereel-Signature",
 		"description": "Needed if the operator requires signed requests. A JWT for each request, signed with EdDSA, with the claims " +
@@ -85,6 +90,9 @@ func document(files []*protogen.File) object {
 
 // security returns the alternative credentials of a procedure, or nil if it is only for staff.
 func security(p api.Procedure) (alternatives []object) {
+	if strings.HasSuffix(p.Path, "/SetGame") {
+		return []object{{adminScheme: []string{}}}
+	}
 	for _, role := range p.Roles {
 		if securitySchemes[role] != nil {
 			alternatives = append(alternatives, object{role: []string{}})

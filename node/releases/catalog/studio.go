@@ -189,6 +189,11 @@ func unknownRelease(game, version string) error {
 
 func releaseMessage(state *registry.State, r *registry.Release) *edgereelv1.Release {
 	m := push.Message(r, state.Seq())
+	others := state.Succession(r)
+	m.Etag = state.ETag(r)
+	m.LiveVersion = others.Live
+	m.PreviousVersion = others.Previous
+	m.SkippedVersion = others.Skipped
 	if r.Revises() != "" {
 		m.Review = review.OfRevision(state, r)
 	} else {
@@ -324,49 +329,4 @@ func isDocument(ctx context.Context, state *registry.State, d registry.Digest) b
 	return slices.ContainsFunc(state.ReleasesAndRevisions(), func(r *registry.Release) bool {
 		return visible(r.Studio) && (d == r.Envelope || d == r.ParSheet || d == r.Report || d == r.FrontEnd && !d.IsZero())
 	})
-}
-
-// MoveRelease moves a release or a revision to another phase.
-func (s *StudioService) MoveRelease(ctx context.Context, req *edgereelv1.MoveReleaseRequest) (*edgereelv1.MoveReleaseResponse, error) {
-	if req.GetClearAlarm() != "" {
-		return s.clearAlarm(ctx, req)
-	}
-	to := registry.Phase(req.GetTo())
-	if r := s.latest(ctx).ReleaseOrRevision(req.GetGame(), req.GetVersion()); r != nil && r.Phase == registry.Approved && (to == registry.Canary || to == registry.Live) {
-		if err := s.Distribution.awaitFiles(ctx, r); err != nil {
-			return nil, err
-		}
-	}
-	if err := s.awaitPolicy(); err != nil && to == registry.Approved {
-		return nil, err
-	}
-	move := &registry.Move{Game: req.GetGame(), Version: req.GetVersion(), To: to, ShareX10000: req.GetShareX10000()}
-	if err := move.Accept.UnmarshalText([]byte(req.GetAcceptReport())); err != nil {
-		return nil, api.Refuse("invalid", "accept_report: %s", err)
-	}
-	if err := s.checkJackpots(ctx, move); err != nil {
-		return nil, err
-	}
-	return s.change(ctx, req, registry.Op{Move: move})
-}
-
-func (s *StudioService) clearAlarm(ctx context.Context, req *edgereelv1.MoveReleaseRequest) (*edgereelv1.MoveReleaseResponse, error) {
-	if req.GetTo() != "" || req.GetShareX10000() != 0 || req.GetAcceptReport() != "" {
-		return nil, api.Refuse("invalid", "clear_alarm cannot be combined with a move")
-	}
-	return s.change(ctx, req, registry.Op{ClearAlarm: &registry.ClearAlarm{Game: req.GetGame(), Version: req.GetVersion(), Mode: req.GetClearAlarm()}})
-}
-
-// change commits the operation of a request, and returns the release after it.
-func (s *StudioService) change(ctx context.Context, req *edgereelv1.MoveReleaseRequest, op registry.Op) (*edgereelv1.MoveReleaseResponse, error) {
-	op.Person, op.Reason = req.GetPerson(), req.GetReason()
-	if err := s.submit(ctx, op); err != nil {
-		return nil, err
-	}
-	state := s.Registry.State()
-	r := state.ReleaseOrRevision(req.GetGame(), req.GetVersion())
-	if r == nil {
-		return nil, unknownRelease(req.GetGame(), req.GetVersion())
-	}
-	return &edgereelv1.MoveReleaseResponse{Release: releaseMessage(state, r)}, nil
 }

@@ -41,26 +41,35 @@ type Tallies struct {
 // Tallies returns the statistics of this node and of every live node that responds in
 // time, sorted by node name.
 func (ta *Tallies) Tallies(ctx context.Context, game string) []*edgereelv1.TalliesReply {
+	request := &edgereelv1.TalliesRequest{Version: peers.WireVersion, Game: game}
+	replies := askAll(ctx, ta, MethodTallies, request, func() *edgereelv1.TalliesReply { return ta.local(game, nil) })
+	slices.SortFunc(replies, func(a, b *edgereelv1.TalliesReply) int { return strings.Compare(a.GetNode(), b.GetNode()) })
+	return replies
+}
+
+// askAll returns the replies of the live nodes that respond in time, and then this node's own.
+func askAll[T any, R interface {
+	*T
+	proto.Message
+}](ctx context.Context, ta *Tallies, method string, request proto.Message, local func() R) []R {
 	ctx, cancel := context.WithTimeout(ctx, talliesTimeout)
 	defer cancel()
 	others := ta.Roster.AlivePeers()
-	replies := make([]*edgereelv1.TalliesReply, len(others))
+	replies := make([]R, len(others))
 	var calls sync.WaitGroup
 	for i, node := range others {
 		calls.Go(func() {
-			reply := &edgereelv1.TalliesReply{}
-			if err := meshcall.Ask(ctx, ta.Mesh, node, MethodTallies, &edgereelv1.TalliesRequest{Version: peers.WireVersion, Game: game}, reply); err != nil {
-				ta.Log.DebugContext(ctx, "could not fetch tallies", "peer", node, "error", err)
+			reply := R(new(T))
+			if err := meshcall.Ask(ctx, ta.Mesh, node, method, request, reply); err != nil {
+				ta.Log.DebugContext(ctx, "could not ask a node about its games", "peer", node, "method", method, "error", err)
 				return
 			}
 			replies[i] = reply
 		})
 	}
-	own := ta.local(game, nil)
+	own := local()
 	calls.Wait()
-	replies = append(slices.DeleteFunc(replies, func(r *edgereelv1.TalliesReply) bool { return r == nil }), own)
-	slices.SortFunc(replies, func(a, b *edgereelv1.TalliesReply) int { return strings.Compare(a.GetNode(), b.GetNode()) })
-	return replies
+	return append(slices.DeleteFunc(replies, func(r R) bool { return r == nil }), own)
 }
 
 // Serve returns the statistics of the shards that this node leads, and the node's
@@ -135,7 +144,7 @@ func bucketTally(t wallet.Tally) *edgereelv1.BucketTally {
 func shardRelease(shard uint32, b *wallet.GameBuilds) *edgereelv1.ShardRelease {
 	m := &edgereelv1.ShardRelease{
 		Shard: shard, LiveVersion: b.Live.Version, CanaryShareX10000: b.CanaryShareX10000,
-		Enabled: b.Enabled && !b.Halted, Quarantined: b.LiveQuarantined || b.CanaryQuarantined,
+		Enabled: b.Enabled && !b.Halted, Halted: b.Enabled && b.Halted, Quarantined: b.LiveQuarantined || b.CanaryQuarantined,
 	}
 	if b.Canary != nil {
 		m.CanaryVersion = b.Canary.Version

@@ -104,7 +104,7 @@ func TestEveryFieldOfAShardIsClassified(t *testing.T) {
 			openRounds stateBytes stateBytesOf pins pinnedBy packedState applying work pack scratch slot fresh reading proposer sinceMS keysAdded`,
 		},
 		packed.Type:                          {"persons", "generations names wallets cashKeys keyFiles keyOrigins offloadedKeys keyCheck unlinked undone outstandingIndex claimCopies inRound inOutbox cashSinceMS"},
-		games.Type.Elem().Elem():             {"release halted", ""},
+		games.Type.Elem().Elem():             {"release halted haltedBy", ""},
 		reflect.TypeFor[wallet.BlockState](): {"Blocked Records Requests Tokens Number", "Seq"},
 	} {
 		for field := range of.Fields() {

@@ -87,6 +87,10 @@ func missingGames(sh *wallet.Shard, want Settings, meta wallet.Meta, quarantines
 		add := quarantined && !known && game.Release.RegistrySeq == 0
 		if (halt && !have.Halted || add) && !game.Entry.Digest.IsZero() {
 			game.Entry.Meta, game.Entry.Enabled = meta, !halt
+			if game.Halted {
+				// The reason for copying a halt must not pass for the reason of the halt.
+				game.Entry.Meta = cmp.Or(game.HaltedBy, wallet.Meta{Actor: meta.Actor})
+			}
 			ops = append(ops, &game.Entry)
 		}
 	}

@@ -8,7 +8,11 @@
 // survived. The package does no I/O.
 package shardsettings
 
-import "github.com/edgereel/edgereel/wallet"
+import (
+	"cmp"
+
+	"github.com/edgereel/edgereel/wallet"
+)
 
 // Settings is what a shard should have. An absent entry asks for no change, so the zero value
 // asks for nothing.
@@ -38,6 +42,8 @@ type Game struct {
 	// Entry is the release in the form of the operation that halts the game.
 	Entry  wallet.Catalogue
 	Halted bool
+	// HaltedBy is zero unless the reason of the halt is known.
+	HaltedBy wallet.Meta
 }
 
 // Of returns a shard's settings, except for the blocks, which can be numerous.
@@ -64,7 +70,7 @@ func gamesOf(sh *wallet.Shard, keep func(game string) bool) map[string]Game {
 		}
 		release, halted := sh.ReleaseOf(entry.Game)
 		release.Meta, entry.Meta = wallet.Meta{}, wallet.Meta{}
-		games[entry.Game] = Game{Release: release, Entry: entry, Halted: halted}
+		games[entry.Game] = Game{Release: release, Entry: entry, Halted: halted, HaltedBy: sh.HaltOf(entry.Game)}
 	}
 	return games
 }
@@ -86,6 +92,7 @@ func Merge(all ...Settings) Settings {
 				held.Release, held.Entry = game.Release, game.Entry
 			}
 			held.Halted = held.Halted || game.Halted
+			held.HaltedBy = cmp.Or(held.HaltedBy, game.HaltedBy)
 			m.Games[name] = held
 		}
 		for player, blocks := range s.Players {

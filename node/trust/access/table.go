@@ -61,6 +61,7 @@ var table = map[string]Rule{
 	"segment":          Voters,
 	"segment-index":    Voters,
 	"shard-settings":   Voters,
+	"game-stops":       Voters,
 	"tallies":          Voters,
 	"timing":           Voters,
 }

@@ -52,6 +52,10 @@ export interface UnblockPlayerResponse { wallets: BlockedWallet[]; blocks: Block
 export interface ListOpenRoundsRequest { minAgeSeconds: string; limit: number }
 export interface OpenRound { wallet: string; currency: string; exponent: number; session: string; game: string; round: Round; heldMinor: string; sessionOpenedAtMs: string; abandoned: boolean; approver: string }
 export interface ListOpenRoundsResponse { rounds: OpenRound[]; total: string; positions: Position[] }
+export interface GameStop { game: string; kind: string; version: string; reason: string; actor: string; shards: number[] }
+export interface SeenGameStops { stops: GameStop[] }
+export interface SetGameRequest { game: string; enabled: boolean; reason: string; seen: SeenGameStops }
+export interface SetGameResponse { positions: Position[] }
 export interface GetBrandRequest { operator: string; language: string }
 export interface RoundCostLimit { currency: string; maxRoundCostMinor: string; higherRoundCostMinor: string }
 export interface JurisdictionProfile { name: string; minCycleMs: string; roundCostLimits: RoundCostLimit[]; noFeatureBuy: boolean; realityCheckIntervalMs: string; presentation: PresentationRules; confirmIncreases: boolean; gameSwitchMs: string }
@@ -218,15 +222,17 @@ export interface ReleaseReview { summary: string; shown: string[]; open: string[
 export interface RtpAlarm { mode: string; kind: string; reason: string; atMs: string; suspended: boolean }
 export interface ReleaseRevision { version: string; lastStep: ReleaseStep }
 export interface RevisionSwitch { version: string; atMs: string }
-export interface Release { game: string; version: string; family: string; variant: string; studio: string; keyId: string; state: string; canaryShareX10000: number; module: string; envelope: string; parSheet: string; report: string; moduleBytes: string; modes: Mode[]; history: ReleaseStep[]; registrySeq: string; frontEnd: string; unproved: boolean; check: CheckProgress; review: ReleaseReview; alarms: RtpAlarm[]; pinned: boolean; revises: string; revisions: ReleaseRevision[]; switches: RevisionSwitch[]; replaced: boolean }
+export interface Release { game: string; version: string; family: string; variant: string; studio: string; keyId: string; state: string; canaryShareX10000: number; module: string; envelope: string; parSheet: string; report: string; moduleBytes: string; modes: Mode[]; history: ReleaseStep[]; registrySeq: string; frontEnd: string; unproved: boolean; check: CheckProgress; review: ReleaseReview; alarms: RtpAlarm[]; pinned: boolean; revises: string; revisions: ReleaseRevision[]; switches: RevisionSwitch[]; replaced: boolean; etag: string; liveVersion: string; previousVersion: string; skippedVersion: string }
 export interface ListReleasesResponse { releases: Release[]; registrySeq: string; nextGame: string }
 export interface GetReleaseRequest { game: string; version: string; withoutReview: boolean }
 export interface ModeTally { version: string; mode: string; rounds: string; incidents: string; returnX1000000: string }
-export interface ShardRelease { shard: number; liveVersion: string; canaryVersion: string; canaryShareX10000: number; enabled: boolean; quarantined: boolean; tallies: ModeTally[]; pinnedVersions: string[] }
+export interface ShardRelease { shard: number; liveVersion: string; canaryVersion: string; canaryShareX10000: number; enabled: boolean; quarantined: boolean; tallies: ModeTally[]; pinnedVersions: string[]; halted: boolean }
 export interface GetReleaseResponse { release: Release; shards: ShardRelease[]; silentShards: number[] }
+export interface ListGameStopsRequest { game: string }
+export interface ListGameStopsResponse { stops: GameStop[]; shards: number[]; silentShards: number[] }
 export interface GetBlobRequest { digest: string; offset: string }
 export interface GetBlobResponse { data: string; size: string }
-export interface MoveReleaseRequest { game: string; version: string; to: string; shareX10000: number; person: string; reason: string; acceptReport: string; clearAlarm: string }
+export interface MoveReleaseRequest { game: string; version: string; to: string; shareX10000: number; person: string; reason: string; acceptReport: string; clearAlarm: string; etag: string }
 export interface MoveReleaseResponse { release: Release }
 export interface GetTrustRequest {  }
 export interface TrustedNode { node: string; certificateExpiresAtMs: string; behind: string }
@@ -260,6 +266,7 @@ export interface Procedures {
   "OperatorService/BlockPlayer": [BlockPlayerRequest, BlockPlayerResponse];
   "OperatorService/UnblockPlayer": [UnblockPlayerRequest, UnblockPlayerResponse];
   "OperatorService/ListOpenRounds": [ListOpenRoundsRequest, ListOpenRoundsResponse];
+  "OperatorService/SetGame": [SetGameRequest, SetGameResponse];
   "BrandService/GetBrand": [GetBrandRequest, GetBrandResponse];
   "BrandService/ListBrands": [ListBrandsRequest, ListBrandsResponse];
   "BrandService/ListJackpots": [ListJackpotsRequest, ListJackpotsResponse];
@@ -303,6 +310,7 @@ export interface Procedures {
   "StudioService/ListStudios": [ListStudiosRequest, ListStudiosResponse];
   "StudioService/ListReleases": [ListReleasesRequest, ListReleasesResponse];
   "StudioService/GetRelease": [GetReleaseRequest, GetReleaseResponse];
+  "StudioService/ListGameStops": [ListGameStopsRequest, ListGameStopsResponse];
   "StudioService/GetBlob": [GetBlobRequest, GetBlobResponse];
   "StudioService/MoveRelease": [MoveReleaseRequest, MoveReleaseResponse];
   "TrustService/GetTrust": [GetTrustRequest, GetTrustResponse];

@@ -228,8 +228,8 @@ type OperatorServiceClient interface {
 	// second approver, and is written to the audit log. A debit may leave a debt.
 	Correct(context.Context, *v1.CorrectRequest) (*v1.CashResponse, error)
 	IssuePlayerToken(context.Context, *v1.IssuePlayerTokenRequest) (*v1.IssuePlayerTokenResponse, error)
-	// SetGame enables or disables a game in every shard, for all operators; it
-	// needs a token with the role admin.
+	// SetGame halts or resumes a game in every shard, for all operators. It needs a token with
+	// the role admin. Open rounds can be finished while a game is halted.
 	SetGame(context.Context, *v1.SetGameRequest) (*v1.SetGameResponse, error)
 	// ListOpenRounds lists the operator's open rounds, oldest first, including abandoned
 	// rounds and rounds awaiting resolution.
@@ -289,8 +289,8 @@ type OperatorServiceHandler interface {
 	// second approver, and is written to the audit log. A debit may leave a debt.
 	Correct(context.Context, *v1.CorrectRequest) (*v1.CashResponse, error)
 	IssuePlayerToken(context.Context, *v1.IssuePlayerTokenRequest) (*v1.IssuePlayerTokenResponse, error)
-	// SetGame enables or disables a game in every shard, for all operators; it
-	// needs a token with the role admin.
+	// SetGame halts or resumes a game in every shard, for all operators. It needs a token with
+	// the role admin. Open rounds can be finished while a game is halted.
 	SetGame(context.Context, *v1.SetGameRequest) (*v1.SetGameResponse, error)
 	// ListOpenRounds lists the operator's open rounds, oldest first, including abandoned
 	// rounds and rounds awaiting resolution.

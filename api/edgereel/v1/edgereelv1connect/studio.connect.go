@@ -39,6 +39,9 @@ const (
 	StudioServiceListReleasesProcedure = "/edgereel.v1.StudioService/ListReleases"
 	// StudioServiceGetReleaseProcedure is the procedure name of the StudioService's GetRelease RPC.
 	StudioServiceGetReleaseProcedure = "/edgereel.v1.StudioService/GetRelease"
+	// StudioServiceListGameStopsProcedure is the procedure name of the StudioService's ListGameStops
+	// RPC.
+	StudioServiceListGameStopsProcedure = "/edgereel.v1.StudioService/ListGameStops"
 	// StudioServiceGetBlobProcedure is the procedure name of the StudioService's GetBlob RPC.
 	StudioServiceGetBlobProcedure = "/edgereel.v1.StudioService/GetBlob"
 	// StudioServiceMoveReleaseProcedure is the procedure name of the StudioService's MoveRelease RPC.
@@ -95,6 +98,13 @@ var (
 			Procedure:  StudioServiceGetReleaseProcedure,
 		}
 	})
+	studioServiceListGameStopsSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_edgereel_v1_studio_proto.Services().ByName("StudioService").Methods().ByName("ListGameStops"),
+			Procedure:  StudioServiceListGameStopsProcedure,
+		}
+	})
 	studioServiceGetBlobSpec = sync.OnceValue(func() connect.Spec {
 		return connect.Spec{
 			StreamType: connect.StreamTypeUnary,
@@ -133,6 +143,8 @@ type StudioServiceClient interface {
 	Push(context.Context, *v1.PushRequest) (StudioServicePushClientStream, error)
 	ListReleases(context.Context, *v1.ListReleasesRequest) (*v1.ListReleasesResponse, error)
 	GetRelease(context.Context, *v1.GetReleaseRequest) (*v1.GetReleaseResponse, error)
+	// ListGameStops asks the shards' leaders which released games are halted or quarantined.
+	ListGameStops(context.Context, *v1.ListGameStopsRequest) (*v1.ListGameStopsResponse, error)
 	// GetBlob reads a chunk of a stored report, envelope or PAR sheet. An administrator, an auditor or
 	// the game's own studio can also read the module of a release that has been played.
 	GetBlob(context.Context, *v1.GetBlobRequest) (*v1.GetBlobResponse, error)
@@ -189,6 +201,8 @@ type StudioServiceHandler interface {
 	Push(context.Context, *v1.PushRequest, StudioServicePushServerStream) error
 	ListReleases(context.Context, *v1.ListReleasesRequest) (*v1.ListReleasesResponse, error)
 	GetRelease(context.Context, *v1.GetReleaseRequest) (*v1.GetReleaseResponse, error)
+	// ListGameStops asks the shards' leaders which released games are halted or quarantined.
+	ListGameStops(context.Context, *v1.ListGameStopsRequest) (*v1.ListGameStopsResponse, error)
 	// GetBlob reads a chunk of a stored report, envelope or PAR sheet. An administrator, an auditor or
 	// the game's own studio can also read the module of a release that has been played.
 	GetBlob(context.Context, *v1.GetBlobRequest) (*v1.GetBlobResponse, error)
@@ -209,6 +223,7 @@ func RegisterStudioServiceHandler(server *connect.Server, svc StudioServiceHandl
 		connect.Method{Spec: studioServicePushSpec(), Handler: adapter.push},
 		connect.Method{Spec: studioServiceListReleasesSpec(), Handler: adapter.listReleases},
 		connect.Method{Spec: studioServiceGetReleaseSpec(), Handler: adapter.getRelease},
+		connect.Method{Spec: studioServiceListGameStopsSpec(), Handler: adapter.listGameStops},
 		connect.Method{Spec: studioServiceGetBlobSpec(), Handler: adapter.getBlob},
 		connect.Method{Spec: studioServiceMoveReleaseSpec(), Handler: adapter.moveRelease},
 	)
@@ -258,6 +273,10 @@ func (UnimplementedStudioServiceHandler) ListReleases(context.Context, *v1.ListR
 
 func (UnimplementedStudioServiceHandler) GetRelease(context.Context, *v1.GetReleaseRequest) (*v1.GetReleaseResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, "edgereel.v1.StudioService.GetRelease is not implemented")
+}
+
+func (UnimplementedStudioServiceHandler) ListGameStops(context.Context, *v1.ListGameStopsRequest) (*v1.ListGameStopsResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "edgereel.v1.StudioService.ListGameStops is not implemented")
 }
 
 func (UnimplementedStudioServiceHandler) GetBlob(context.Context, *v1.GetBlobRequest) (*v1.GetBlobResponse, error) {
@@ -323,6 +342,14 @@ func (c *studioServiceClient) ListReleases(ctx context.Context, req *v1.ListRele
 func (c *studioServiceClient) GetRelease(ctx context.Context, req *v1.GetReleaseRequest) (*v1.GetReleaseResponse, error) {
 	var res v1.GetReleaseResponse
 	if err := c.client.CallUnary(ctx, studioServiceGetReleaseSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *studioServiceClient) ListGameStops(ctx context.Context, req *v1.ListGameStopsRequest) (*v1.ListGameStopsResponse, error) {
+	var res v1.ListGameStopsResponse
+	if err := c.client.CallUnary(ctx, studioServiceListGameStopsSpec(), req, &res); err != nil {
 		return nil, err
 	}
 	return &res, nil
@@ -420,6 +447,18 @@ func (h studioServiceHandler) getRelease(ctx context.Context, _ connect.Spec, st
 		return err
 	}
 	res, err := h.svc.GetRelease(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h studioServiceHandler) listGameStops(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ListGameStopsRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ListGameStops(ctx, &req)
 	if err != nil {
 		return err
 	}
