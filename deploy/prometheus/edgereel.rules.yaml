@@ -112,7 +112,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "Region {{ $labels.region }} of cluster {{ $labels.cluster }} keeps playing, but reaches no leader of the registry. It cannot pay jackpots, or learn of revocations and releases."
-          action: "Run `edgereel cluster status` there, and repair the links to the other areas. Until then, repeat any halt of a game through a node in that region."
+          action: "Run `edgereel cluster status` there, and repair the links to the other areas. Until then, run `edgereel studio halt` where it reaches that region, if you have to halt a game."
 
       - alert: EdgereelQuorumAtRisk
         # A shard without a verdict counts too, unless its leader may be in a region that is not scraped.

@@ -138,6 +138,7 @@ func jsonOutputs() []jsonOutput {
 		{"studio push", "Printed when the checks finish. The exit code is 10 if they failed. `approve`, `canary`, `promote`, `rollback` and `retire` print the same.", cli, "releaseReport"},
 		{"studio show", "As [studio push](#studio-push), with `shards`.", "", ""},
 		{"studio releases", "An array of what [studio push](#studio-push) prints, without `shards`.", "", ""},
+		{"studio halt", "`studio resume` prints the same.", cli, "haltReport"},
 		{"studio-keys", "`edgereel studio keys list --json`: an array. `keys add` and `keys revoke` print one element of it.", cli, "studioReport"},
 		{"studio keys new", "", studio, "KeysNewReport"},
 		{"bench suite", "`--save` writes the same JSON.", "cmd/internal/bench/benchsuite", "Report"},

@@ -1,10 +1,8 @@
 package cli
 
 import (
-	"bufio"
 	"context"
 	"fmt"
-	"os"
 	"strconv"
 	"strings"
 )
@@ -60,7 +58,7 @@ func (p *playerExclude) Run(ctx context.Context, std *streams) error {
 		return err
 	}
 	list := newExclusionList(ids, matches, err)
-	if in, ok := std.in.(*os.File); ok && isTerminal(in) && isTerminal(std.out) && isTerminal(std.err) && !p.Yes && !p.DryRun {
+	if std.isInteractive() && !p.Yes && !p.DryRun {
 		if err := confirmExclusion(ctx, std, list.report(true), untilMS); err != nil {
 			return err
 		}
@@ -100,17 +98,8 @@ func confirmExclusion(ctx context.Context, std *streams, preview *exclusionRepor
 		term = "until at least " + timeOf(untilMS)
 	}
 	fmt.Fprintf(std.err, "They will be excluded %s, and nobody can undo that.\nType the number of players to continue: ", term)
-	typed := make(chan string, 1)
-	go func() {
-		line, _ := bufio.NewReader(std.in).ReadString('\n')
-		typed <- strings.TrimSpace(line)
-	}()
-	select {
-	case line := <-typed:
-		if line == strconv.Itoa(preview.Players) {
-			return nil
-		}
-	case <-ctx.Done():
+	if std.readLine(ctx) == strconv.Itoa(preview.Players) {
+		return nil
 	}
 	return fmt.Errorf("%w: type %d, or pass --yes to run without a prompt", errNotConfirmed, preview.Players)
 }

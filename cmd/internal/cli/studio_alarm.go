@@ -2,14 +2,11 @@ package cli
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/client"
 )
 
 // alarmReport is the raised RTP alarm of one mode.
@@ -57,36 +54,22 @@ func (m *studioApprove) clearAlarm(ctx context.Context, std *streams) error {
 	if strings.TrimSpace(m.Reason) == "" {
 		return usage("--clear-alarm needs --reason: say why the mode may be played")
 	}
-	person, err := personOf(m.Person)
-	if err != nil {
-		return err
-	}
 	_, s, done, err := m.openStudio(ctx)
 	if err != nil {
 		return err
 	}
 	defer done()
-	release, err := s.Move(ctx, &edgereelv1.MoveReleaseRequest{Game: m.Name.game, Version: m.Name.version, ClearAlarm: m.ClearAlarm, Person: person, Reason: m.Reason})
+	release, err := m.decide(ctx, std, s, &edgereelv1.MoveReleaseRequest{ClearAlarm: m.ClearAlarm})
 	if err != nil {
-		if release = m.alreadyCleared(ctx, s, err); release == nil {
-			return fmt.Errorf("clear the alarm of %s: %w", m.Name, err)
-		}
+		return fmt.Errorf("clear the alarm of %s: %w", m.Name, err)
 	}
 	if m.JSON {
 		return printJSON(std.out, newReleaseReport(release, nil))
 	}
+	if alarmOf(release, m.ClearAlarm) != nil {
+		_, err = fmt.Fprintf(std.out, "The alarm of %s, mode %s, was cleared, but has been raised again.\n", m.Name, m.ClearAlarm)
+		return err
+	}
 	_, err = fmt.Fprintf(std.out, "The alarm of %s, mode %s, is cleared. Only new rounds can raise it again.\n", m.Name, m.ClearAlarm)
 	return err
-}
-
-// alreadyCleared returns the release if a retry was refused because the first attempt succeeded.
-func (m *studioApprove) alreadyCleared(ctx context.Context, s releaseReader, err error) *edgereelv1.Release {
-	if call, ok := errors.AsType[*client.Error](err); !ok || call.Attempts < 2 || call.Code != "wrong_state" {
-		return nil
-	}
-	found, err := s.Release(ctx, m.Name.game, m.Name.version)
-	if err != nil || slices.ContainsFunc(found.GetRelease().GetAlarms(), func(a *edgereelv1.RtpAlarm) bool { return a.GetMode() == m.ClearAlarm }) {
-		return nil
-	}
-	return found.GetRelease()
 }

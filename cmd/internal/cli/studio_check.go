@@ -58,7 +58,7 @@ func (s *studioCheck) checkRelease(ctx context.Context, std *streams, name relea
 	case errors.Is(err, studio.ErrNo):
 		fmt.Fprintf(std.err, "\n%[1]s failed the check, and is still in play. An administrator should withdraw it until the studio has pushed a corrected version:\n"+
 			"  edgereel studio rollback %[1]s --reason TEXT   returns to the previous version, so check that one first\n"+
-			"  edgereel studio retire %[1]s --reason TEXT     switches the game off\n", name)
+			"  edgereel studio retire %[1]s --reason TEXT     asks, and then switches the game off\n", name)
 	case errors.Is(err, studio.ErrPayTable) && !ownRules:
 		fmt.Fprintf(std.err, "\n%s is in play with a pay table that it does not pay. "+
 			"Push its module again with corrected --rules, and promote that revision.\n", name)

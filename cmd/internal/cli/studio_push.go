@@ -29,6 +29,8 @@ type releaseCommands struct {
 	Promote  studioPromote       `cmd:"" group:"Release to a cluster:" help:"Make a release live for all players."`
 	Rollback studioRollback      `cmd:"" group:"Release to a cluster:" help:"Roll back a canary or a live release."`
 	Retire   studioRetire        `cmd:"" group:"Release to a cluster:" help:"Retire a release."`
+	Halt     studioHalt          `cmd:"" group:"Release to a cluster:" help:"Stop new rounds of a game at once."`
+	Resume   studioResume        `cmd:"" group:"Release to a cluster:" help:"Resume a halted game, or lift its quarantine."`
 	Keys     keysGroup           `cmd:"" group:"Release to a cluster:" help:"Manage the studios' signing keys."`
 }
 

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"math/big"
@@ -14,7 +13,6 @@ import (
 	"time"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/gamelogic/gate"
 )
 
@@ -49,9 +47,11 @@ type moveFlags struct {
 	reachFlags
 	Name releaseName `arg:"" name:"release" help:"The release, or a revision such as GAME@1.0.0+r1." placeholder:"GAME@VERSION"`
 	personFlags
+	ETag string `name:"etag" help:"Apply only if the release is as studio show printed it with this etag." placeholder:"ETAG"`
+	Yes  bool   `help:"Do not ask for confirmation."`
 
-	// prepare, if set, completes the request before it is sent.
-	prepare func(*client.Studio, *edgereelv1.MoveReleaseRequest) error
+	// prepare, if set, completes the request from the release's review before it is sent.
+	prepare func(*edgereelv1.Release, *edgereelv1.MoveReleaseRequest) error
 	// reviewed is the review on which an approval is based. prepare sets it.
 	reviewed *releaseReview
 }
@@ -97,6 +97,9 @@ func (*studioPromote) Help() string {
 finish on the version that they started with. The previous version is kept for
 rollback. Promoting a revision changes only the front end and rules of its release.
 
+If someone else has made another version live since this one was approved, the command
+asks before it replaces that version. A script must then pass --etag or --yes.
+
 Example:
   edgereel studio promote comet-spins@1.1.0 --wait --person Ben --reason "a quiet night"`
 }
@@ -107,17 +110,24 @@ makes the previous version live again. Open rounds finish on the version that th
 started with. Rolling back a revision, such as comet-spins@1.1.0+r1, restores only
 the previous front end and rules.
 
+If the previous version has been retired, the command asks before it restores an older
+one. A script must then pass --etag or --yes.
+
 Example:
   edgereel studio rollback comet-spins@1.1.0 --wait --person Ben --reason "players complain"`
 }
 
 func (*studioRetire) Help() string {
-	return `Requires the admin role. The game accepts no new rounds unless another version is
-live. Open rounds can still be finished. Retire a version that was already replaced
-to stop the catalogues that pin it.
+	return `Requires the admin role. Retire a version that was already replaced to stop the
+catalogues that pin it.
 
-Example:
-  edgereel studio retire comet-spins@1.1.0 --person Ben --reason "end of contract"`
+Retiring the live version switches the game off, so the command asks first, and a script
+must pass --etag or --yes. Open rounds can still be finished. To stop a game only for a
+while, use edgereel studio halt.
+
+Examples:
+  edgereel studio retire comet-spins@1.0.0 --person Ben --reason "it has a defect"
+  edgereel studio retire comet-spins@1.1.0 --yes --person Ben --reason "end of contract"`
 }
 
 // Run starts a canary or changes its share.
@@ -141,10 +151,6 @@ func (m *studioRetire) Run(ctx context.Context, std *streams) error {
 }
 
 func (m *moveFlags) move(ctx context.Context, std *streams, to string, share Share, wait waitFlags) error {
-	person, err := personOf(m.Person)
-	if err != nil {
-		return err
-	}
 	if !wait.Wait && wait.Within > 0 {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, wait.Within)
@@ -155,26 +161,22 @@ func (m *moveFlags) move(ctx context.Context, std *streams, to string, share Sha
 		return err
 	}
 	defer done()
-	request := &edgereelv1.MoveReleaseRequest{
-		Game: m.Name.game, Version: m.Name.version, To: to, ShareX10000: uint32(share), Person: person, Reason: m.Reason,
-	}
-	if m.prepare != nil {
-		if err := m.prepare(s, request); err != nil {
-			return fmt.Errorf("move %s to %s: %w", m.Name, to, err)
-		}
-	}
-	began := time.Now()
-	moved, err := s.Move(ctx, request)
+	request := &edgereelv1.MoveReleaseRequest{To: to, ShareX10000: uint32(share)}
+	moved, err := m.decide(ctx, std, s, request)
 	if err != nil {
-		if moved = alreadyMoved(ctx, s, request, err, began); moved == nil {
-			return fmt.Errorf("move %s to %s: %w", m.Name, to, err)
-		}
+		return fmt.Errorf("move %s to %s: %w", m.Name, to, err)
 	}
 	var shards []*edgereelv1.ShardRelease
 	if wait.Wait && moved.GetRevises() == "" { // shards store nothing about a revision
 		if shards, err = m.await(ctx, std, s, request, moved.GetRegistrySeq(), wait.Within); err != nil {
 			return err
 		}
+	}
+	if effect := describeEffect(moved, to); effect != "" {
+		fmt.Fprintln(std.err, effect)
+	}
+	if slices.ContainsFunc(shards, (*edgereelv1.ShardRelease).GetHalted) {
+		fmt.Fprintf(std.err, "The game is halted until you run edgereel studio resume %s.\n", m.Name.game)
 	}
 	r := newReleaseReport(moved, shards)
 	r.Review = cmp.Or(m.reviewed, r.Review)
@@ -185,40 +187,17 @@ func (m *moveFlags) move(ctx context.Context, std *streams, to string, share Sha
 	return err
 }
 
-// alreadyMoved checks whether a request to change a release's state took effect
-// despite returning an error. This happens if the response was lost, or if a retry was
-// rejected because the first attempt succeeded. It returns the release if the
-// release's latest history entry matches the request, and nil otherwise.
-func alreadyMoved(ctx context.Context, s *client.Studio, asked *edgereelv1.MoveReleaseRequest, err error, began time.Time) *edgereelv1.Release {
-	var call *client.Error
-	if !errors.As(err, &call) || call.Effect != client.Unknown && call.Attempts < 2 {
-		return nil
-	}
-	found, err := s.Release(ctx, asked.GetGame(), asked.GetVersion())
-	if err != nil || len(found.GetRelease().GetHistory()) == 0 {
-		return nil
-	}
-	history := found.GetRelease().GetHistory()
-	last := history[len(history)-1]
-	// The clocks of this machine and of the cluster may differ a little.
-	recent := last.GetAtMs() >= began.Add(-time.Minute).UnixMilli()
-	if recent && last.GetState() == asked.GetTo() && last.GetPerson() == asked.GetPerson() && last.GetReason() == asked.GetReason() &&
-		last.GetShareX10000() == asked.GetShareX10000() {
-		return found.GetRelease()
-	}
-	return nil
-}
-
 // follows reports whether a shard has applied the requested state change.
 func follows(s *edgereelv1.ShardRelease, asked *edgereelv1.MoveReleaseRequest) bool {
 	version := asked.GetVersion()
+	released := s.GetEnabled() || s.GetHalted()
 	switch asked.GetTo() {
 	case "canary":
 		return s.GetCanaryVersion() == version && s.GetCanaryShareX10000() == asked.GetShareX10000()
 	case "live":
-		return s.GetLiveVersion() == version && s.GetEnabled()
+		return s.GetLiveVersion() == version && released
 	default: // rolled_back or retired: no new round may use the version
-		return s.GetCanaryVersion() != version && (s.GetLiveVersion() != version || !s.GetEnabled()) && !slices.Contains(s.GetPinnedVersions(), version)
+		return s.GetCanaryVersion() != version && (s.GetLiveVersion() != version || !released) && !slices.Contains(s.GetPinnedVersions(), version)
 	}
 }
 

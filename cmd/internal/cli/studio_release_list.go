@@ -56,6 +56,11 @@ type releaseReport struct {
 	Failures          []string       `json:"failures"`                // a sentence for each failed check of this push
 	RegistrySeq       uint64         `json:"registry_seq"`            // the registry's sequence at the time of the read
 
+	ETag            string       `json:"etag,omitempty"`             // identifies this state for --etag; not in studio push
+	LiveVersion     string       `json:"live_version,omitempty"`     // the version that a promotion replaces
+	PreviousVersion string       `json:"previous_version,omitempty"` // the version that a rollback of live_version restores
+	Stops           []stopReport `json:"stops,omitempty"`            // the halt and the quarantine that keep it from starting rounds; only in studio show and releases
+
 	Pinned   bool           `json:"pinned,omitempty"`   // true if it was replaced, but a catalogue keeps it in play
 	Unproved bool           `json:"unproved,omitempty"` // true if the check left open points, so that an approval needs --accept
 	Check    *checkProgress `json:"check,omitempty"`    // only while a draft is being checked
@@ -87,7 +92,7 @@ type shardRelease struct {
 	CanaryVersion     string        `json:"canary_version"`
 	CanaryShareX10000 uint32        `json:"canary_share_x10000"`
 	Enabled           bool          `json:"enabled"`     // whether the game accepts new rounds
-	Quarantined       bool          `json:"quarantined"` // true if the canary or a pinned release had incidents on this shard and gets no new rounds
+	Quarantined       bool          `json:"quarantined"` // true if the live version, the canary or a pinned release had incidents on this shard and gets no new rounds
 	Tallies           []tallyReport `json:"tallies"`
 }
 
@@ -105,6 +110,7 @@ func newReleaseReport(m *edgereelv1.Release, shards []*edgereelv1.ShardRelease) 
 		KeyID: m.GetKeyId(), State: m.GetState(), CanaryShareX10000: m.GetCanaryShareX10000(), Module: m.GetModule(), ModuleBytes: m.GetModuleBytes(),
 		Envelope: m.GetEnvelope(), ParSheet: m.GetParSheet(), FrontEnd: m.GetFrontEnd(), Report: m.GetReport(), RegistrySeq: m.GetRegistrySeq(),
 		Modes: []modeReport{}, History: []stepReport{}, Shards: []shardRelease{}, Failures: []string{}, Pinned: m.GetPinned(),
+		ETag: m.GetEtag(), LiveVersion: m.GetLiveVersion(), PreviousVersion: m.GetPreviousVersion(),
 	}
 	r.addCheck(m)
 	r.addAlarms(m)
@@ -160,9 +166,12 @@ func (l *studioReleases) Run(ctx context.Context, std *streams) error {
 	if err != nil {
 		return err
 	}
+	stops := readStops(ctx, std, s, l.Game)
 	reports := []*releaseReport{}
 	for _, m := range found.GetReleases() {
-		reports = append(reports, newReleaseReport(m, nil))
+		r := newReleaseReport(m, nil)
+		r.addStops(stops)
+		reports = append(reports, r)
 	}
 	if l.JSON {
 		return printJSON(std.out, reports)
@@ -176,6 +185,12 @@ func (l *studioReleases) Run(ctx context.Context, std *streams) error {
 		for _, x := range r.Revisions {
 			fmt.Fprintf(table, row, r.Game, x.Version, "revision "+x.State, timeOf(x.AtMS), x.Person, r.Studio, r.Module)
 		}
+	}
+	if len(stops) > 0 {
+		fmt.Fprintln(table)
+	}
+	for _, stop := range stops {
+		fmt.Fprintln(table, stop)
 	}
 	return table.Flush()
 }
@@ -193,6 +208,9 @@ func (*studioRelease) Help() string {
 	return `Shows a release's digests, the progress or result of its check, its RTP alarms, its
 history, the version that each shard runs, and each shard's round and incident counts.
 It also lists the revisions of its front end and rules, and when each was in force.
+
+Pass its etag to a command such as promote with --etag, and that command is refused if
+anything that it depends on has changed in the meantime.
 
 Examples:
   edgereel studio show comet-spins@1.1.0
@@ -218,6 +236,7 @@ func (l *studioRelease) Run(ctx context.Context, std *streams) error {
 			return err
 		}
 	}
+	r.addStops(readStops(ctx, std, s, l.Name.game))
 	if l.SaveRules != "" {
 		if err := l.saveRules(ctx, s, r.ParSheet); err != nil {
 			return err
@@ -267,23 +286,41 @@ func (r *releaseReport) lastStep() stepReport {
 	return r.History[len(r.History)-1]
 }
 
-// stateText returns the state, followed by a canary's share, alarms or the progress of a check.
+// stateText returns the state, followed by a canary's share, stops, alarms or the progress of a check.
 func (r *releaseReport) stateText() string {
-	if r.Pinned {
-		return r.State + ", pinned" + r.alarmsText()
-	}
-	if r.Check != nil {
+	text := r.State
+	switch {
+	case r.Pinned:
+		text += ", pinned"
+	case r.Check != nil:
 		return fmt.Sprintf("%s (%s)", r.State, r.Check)
+	case r.CanaryShareX10000 > 0:
+		text += " " + Share(r.CanaryShareX10000).String()
 	}
-	if r.CanaryShareX10000 > 0 {
-		return r.State + " " + Share(r.CanaryShareX10000).String() + r.alarmsText()
+	return text + r.stopsText() + r.alarmsText()
+}
+
+// printSuccession names the other version that a decision would change.
+func (r *releaseReport) printSuccession(table io.Writer) {
+	promotable := r.State == "approved" || r.State == "canary"
+	if promotable && r.LiveVersion != "" {
+		fmt.Fprintf(table, "promotion\treplaces %s\n", r.LiveVersion)
 	}
-	return r.State + r.alarmsText()
+	if r.State == "live" && r.PreviousVersion != "" {
+		fmt.Fprintf(table, "rollback\trestores %s\n", r.PreviousVersion)
+	}
 }
 
 func (r *releaseReport) print(out io.Writer) error {
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintf(table, "release\t%s@%s\nstate\t%s\n", r.Game, r.Version, r.stateText())
+	for _, stop := range r.Stops {
+		fmt.Fprintf(table, "stopped\t%s\n", stop)
+	}
+	r.printSuccession(table)
+	if r.ETag != "" {
+		fmt.Fprintf(table, "etag\t%s\n", r.ETag)
+	}
 	if r.Family != "" {
 		fmt.Fprintf(table, "family\t%s, variant %s\n", r.Family, r.Variant)
 	}

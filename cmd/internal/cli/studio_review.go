@@ -8,7 +8,6 @@ import (
 	"time"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/cmd/internal/studio"
 	"github.com/edgereel/edgereel/internal/termtext"
 	"github.com/edgereel/edgereel/internal/wait"
@@ -173,12 +172,8 @@ func (m *studioApprove) Run(ctx context.Context, std *streams) error {
 	case strings.TrimSpace(m.Reason) == "":
 		return usage("--accept needs --reason: say why the open points are acceptable")
 	}
-	m.prepare = func(s *client.Studio, request *edgereelv1.MoveReleaseRequest) error {
-		found, err := s.Release(ctx, m.Name.game, m.Name.version)
-		if err != nil {
-			return err
-		}
-		r := newReleaseReport(found.GetRelease(), nil)
+	m.prepare = func(seen *edgereelv1.Release, request *edgereelv1.MoveReleaseRequest) error {
+		r := newReleaseReport(seen, nil)
 		if m.reviewed = r.Review; !m.JSON {
 			r.Review.printTo(std.err, "%-8s%s\n")
 		}

@@ -61,13 +61,25 @@ func startCluster(t *testing.T, voters []string, edges ...string) *cluster {
 }
 
 func planCluster(t *testing.T, voters, edges []string) *cluster {
+	return planAreas(t, voters, edges, nil)
+}
+
+// planAreas is planCluster with the area of each node that has one. The brand lives in that of the first voter.
+func planAreas(t *testing.T, voters, edges []string, areaOf map[string]string) *cluster {
 	dir := t.TempDir()
 	c := &cluster{t: t, file: filepath.Join(dir, "prod", "cluster.json"), voters: voters, configs: map[string]config.Config{}, running: map[string]*nodes.Node{}}
 	all := slices.Concat(voters, edges)
-	plan := "cluster: prod\noperators: [{id: acme, jurisdiction: TEST}]\nnodes:\n"
+	area := func(name string) string {
+		if areaOf[name] == "" {
+			return ""
+		}
+		return ", area: " + areaOf[name]
+	}
+	plan := "cluster: prod\noperators: [{id: acme, jurisdiction: TEST" + area(voters[0]) + "}]\nnodes:\n"
 	for i, name := range all {
-		plan += fmt.Sprintf("  - {node: %s, region: %s, address: \"127.0.0.1:%d\"}\n", name, regionOf(name), 7000+2*i)
-		if !slices.Contains(c.regions, regionOf(name)) {
+		plan += fmt.Sprintf("  - {node: %s, region: %s%s, address: \"127.0.0.1:%d\"}\n", name, regionOf(name), area(name), 7000+2*i)
+		isThirdSite := areaOf != nil && areaOf[name] == ""
+		if !isThirdSite && !slices.Contains(c.regions, regionOf(name)) {
 			c.regions = append(c.regions, regionOf(name))
 		}
 	}

@@ -46,6 +46,7 @@ func Diagnose(nodes []Node, revoked []string) []finding.Finding {
 	c.wideTokens()
 	c.jackpots()
 	c.outstanding()
+	c.gameStops()
 	c.narrowToken()
 	c.approvals() // last, because it explains no fault
 	slices.SortStableFunc(c.found, func(a, b finding.Finding) int { return cmp.Compare(rank(a), rank(b)) })

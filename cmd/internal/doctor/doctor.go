@@ -36,6 +36,9 @@ type Node struct {
 	// Jackpots is also set on that node.
 	Jackpots    *edgereelv1.ListJackpotsResponse
 	JackpotsErr error
+	// GameStops, too, is set on that node.
+	GameStops    *edgereelv1.ListGameStopsResponse
+	GameStopsErr error
 	// Backup is a voter's view of the backup, or BackupErr is the reason why it is unknown.
 	// Both are nil for an edge.
 	Backup    *edgereelv1.GetBackupResponse
@@ -69,6 +72,7 @@ func Look(ctx context.Context, c *admin.Client) []Node {
 	}
 	if i := slices.IndexFunc(c.Nodes, func(n admin.Node) bool { return n.Status != nil }); i >= 0 {
 		work.Go(func() { nodes[i].Jackpots, nodes[i].JackpotsErr = readJackpots(ctx, c) })
+		work.Go(func() { nodes[i].GameStops, nodes[i].GameStopsErr = readGameStops(ctx, c) })
 		nodes[i].Keys, nodes[i].KeysErr = readKeys(ctx, c, c.Nodes[i].Name)
 		within, cancel := context.WithTimeout(ctx, responseTimeout)
 		defer cancel()
