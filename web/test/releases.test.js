@@ -8,6 +8,7 @@ const [game, version] = ["zinc-mine", "1.1.0"];
 const pushed = `#games/release?game=${game}&version=${version}`;
 const long = { skip: !process.env.EDGEREEL_LONG };
 const ben = { "Your name": "ben", Reason: "read <b>all</b> of it" };
+const halt = `Halt ${game}`;
 const checks = (page) => page.getByRole("list", { name: "Checks" }).getByRole("listitem");
 const stateOf = async () => (await operate("StudioService/GetRelease", { game, version })).release;
 
@@ -61,26 +62,53 @@ test("an administrator takes a release live and back", async (t) => {
   await sees(page, "will be a canary for 0.29 %");
   await auditSizes(page, "release-canary-form");
   await button(page, "Confirm").click();
-  await shows(page, "canary for 0.29 %", ["Change the share", "Promote", "Roll back"]);
+  await shows(page, "canary for 0.29 %", ["Change the share", "Promote", "Roll back", halt]);
   assert.equal((await stateOf()).canaryShareX10000, 29);
 
-  // The first response is lost, so the next node refuses the same move.
+  // Two people change the share, and give the same reason.
+  const late = await consoleAs(t, "BEN", pushed);
+  await review(late, "Change the share", { ...ben, "Your name": "cy", "Share of": "1" });
+  await decide(page, "Change the share", { ...ben, "Share of": "100" }, "zinc-mine 1.1.0 is a canary for 100 %.");
+  await button(late, "Confirm").click();
+  await sees(late, /Not applied: .* has changed since you read it: ben last set it to a canary for 100%/);
+  await auditSizes(late, "release-stale");
+  assert.equal((await stateOf()).canaryShareX10000, 10_000);
+  await button(late, "Cancel").click();
+  await shows(late, "canary for 100 %", ["Change the share", "Promote", "Roll back", halt]);
+
+  // The first response is lost, so the next node has to recognise the same decision.
   const lose = async (route) => {
     await operate("StudioService/MoveRelease", route.request().postDataJSON(), process.env.EDGEREEL_BEN_TOKEN);
     await route.abort();
   };
   await page.route("**/MoveRelease", lose, { times: 1 });
-  const late = await consoleAs(t, "BEN", pushed);
   await review(late, "Roll back", { ...ben, Reason: "stop the canary" });
-  await decide(page, "Promote", ben, "zinc-mine 1.1.0 is live.");
+  await review(page, "Promote", ben);
+  await sees(page, "Version 1.0.0 will be retired.");
+  await button(page, "Confirm").click();
+  await sees(page, "zinc-mine 1.1.0 is live. A rollback restores 1.0.0.");
   await button(late, "Confirm").click();
-  await sees(late, "Not applied: the release has changed to live since this form opened.");
-  await shows(page, "live", ["Roll back", "Retire"]);
-  await decide(page, "Roll back", ben, "zinc-mine 1.1.0 is rolled back.");
+  await sees(late, /Not applied: .* ben last set it to live; a rollback restores 1\.0\.0/);
+  await shows(page, "live", ["Roll back", "Retire", halt]);
+
+  await decide(page, halt, { Reason: "pays <b>twice</b>" }, /zinc-mine is halted in \d+ shards\./);
+  await rows(page, "Halts and quarantines").getByText("pays <b>twice</b>").waitFor();
+  await shows(page, "halted", ["Roll back", "Retire", `Resume ${game}`]);
+  await auditSizes(page, "release-halted");
+  await go(page, "Games");
+  await rows(page, "Releases")
+    .filter({ hasText: /zinc-mine.*live,.*halted/ })
+    .waitFor();
+  await auditSizes(page, "games-halted");
+  await decide(page, `Resume ${game}`, { Reason: "it does not" }, /zinc-mine is resumed in \d+ shards\./);
+  await page.getByRole("heading", { name: "Halts and quarantines" }).waitFor({ state: "detached" });
+  await go(page, version);
+
+  await decide(page, "Roll back", ben, "zinc-mine 1.1.0 is rolled back. Players get 1.0.0.");
   await shows(page, "rolled back", ["Approve"]);
   assert.deepEqual(
     (await cells(page, "History")).slice(2).map(([, state, , reason]) => [state, reason]),
-    ["approved", "canary for 0.29 %", "live", "rolled back"].map((state) => [state, ben.Reason]),
+    ["approved", "canary for 0.29 %", "canary for 100 %", "live", "rolled back"].map((state) => [state, ben.Reason]),
   );
 
   await go(page, "Games");

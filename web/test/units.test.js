@@ -410,9 +410,22 @@ test("a move says when it takes the game from brands that pin the release", asyn
     movesOf(release, [{ version: "1.0.0", replaced: true }], false)
       .moves.filter(({ effect }) => effect.includes("gets no new rounds"))
       .map(({ label }) => label);
-  assert.deepEqual(warned({ state: "live" }), ["Roll back"]);
+  assert.deepEqual(warned({ state: "live", previousVersion: "1.0.0" }), ["Roll back"]);
   assert.deepEqual(warned({ state: "retired", replaced: true, pinned: true }), ["Retire"]);
   assert.deepEqual(warned({ state: "retired", replaced: true }), []);
+});
+
+test("a move names the other version that it changes", async () => {
+  const { movesOf } = await load("console/release-moves");
+  const effect = (label, release) =>
+    movesOf({ revises: "", ...release }, [], false).moves.find((move) => move.label === label)?.effect;
+  assert.match(effect("Promote", { state: "approved", liveVersion: "1.3.0" }), /^Version 1\.3\.0 will be retired\./);
+  assert.match(
+    effect("Roll back", { state: "live", previousVersion: "1.0.0", skippedVersion: "1.1.0" }),
+    /^Version 1\.0\.0 becomes live again, because 1\.1\.0 has been retired\./,
+  );
+  assert.match(effect("Roll back", { state: "canary", liveVersion: "1.0.0" }), /its players get 1\.0\.0\./);
+  assert.equal(effect("Roll back", { state: "live", previousVersion: "" }), undefined);
 });
 
 test("figures go while the next answer hangs", async (t) => {

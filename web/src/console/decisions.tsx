@@ -2,41 +2,41 @@ import { usePoll } from "../common/poll";
 import { type Api, Refusal } from "./api";
 import { Change } from "./change";
 import { Offer } from "./desk";
-import { type Move, movesOf } from "./release-moves";
+import { effectOf, type Move, movesOf } from "./release-moves";
 import { stateName } from "./release-state";
-import type { MoveReleaseRequest, Release } from "./schema";
+import type { Release } from "./schema";
 
-const lastStepOf = ({ history }: Release) => JSON.stringify(history.at(-1));
+/** A node of v0.9.0 knows no etag. Its own console can still send a decision without one. */
+const notUpgraded = "The node that responded has not been upgraded. Open the console at a node that is running.";
 
-/**
- * Sends a move, unless the release has moved since the form opened, because the same request could then have another
- * effect. A move has no idempotency key, so after a failure the release shows whether an attempt was applied.
- */
-async function send(api: Api, before: Release, request: Partial<MoveReleaseRequest>): Promise<void> {
-  const asked = { game: before.game, version: before.version };
-  const read = async () => (await api.any("StudioService/GetRelease", asked).catch(() => undefined))?.release;
-  try {
-    const now = await read();
-    if (now && lastStepOf(now) !== lastStepOf(before)) {
-      const change = `the release has changed to ${stateName(now.state, now.canaryShareX10000)} since this form opened`;
-      throw new Refusal(change, "changed", "Close the form, and decide again.");
-    }
-    await api.any("StudioService/MoveRelease", request);
-  } catch (error) {
-    const now = await read();
-    const applied = request.clearAlarm
-      ? now?.alarms.every(({ mode }) => mode !== request.clearAlarm)
-      : now?.history
-          .slice(before.history.length)
-          .some((step) => step.state === request.to && step.reason === request.reason);
-    if (applied) return;
-    if (error instanceof Refusal)
-      error.message += `. ${error.code === "second_person_required" ? "It needs a second approver. " : ""}${error.hint}`;
-    throw error;
-  }
+/** Adds the next step to a refusal. */
+export function withAdvice(error: unknown): never {
+  if (!(error instanceof Refusal)) throw error;
+  const advice = [
+    error.code === "second_person_required" && "It needs a second approver.",
+    error.code === "stale" && "Cancel this form first.",
+    error.code === "unknown_field" ? notUpgraded : error.hint,
+  ];
+  error.message += `. ${advice.filter(Boolean).join(" ")}`;
+  throw error;
 }
 
-/** The form keeps the release as it was when the form opened, so it never accepts a report that was not read. */
+const describeState = (state: string, shareX10000: number) =>
+  `${state === "canary" ? "a " : ""}${stateName(state, shareX10000)}`;
+
+/** Describes the release that the cluster has returned, which may have changed again after the decision. */
+function describeResult(now: Release, request: Move["request"]): string {
+  const name = `${now.game} ${now.version}`;
+  if ("clearAlarm" in request) {
+    const raised = now.alarms.some(({ mode }) => mode === request.clearAlarm);
+    return `The alarm of ${name} ${raised ? "was cleared, but has been raised again" : "is cleared"}.`;
+  }
+  const state = `${name} is ${describeState(now.state, now.canaryShareX10000)}.`;
+  if (now.state !== request.to) return `The decision was applied, and the release has changed again since. ${state}`;
+  return `${state} ${effectOf(now)}`.trim();
+}
+
+/** The form keeps the release as it was when the form opened. The registry compares its etag. */
 function MoveForm({
   api,
   release,
@@ -48,7 +48,7 @@ function MoveForm({
   move: Move;
   onClose: (result: string) => void;
 }) {
-  const { game, version } = release;
+  const { game, version, etag } = release;
   const [name, to] = [`${game} ${version}`, "to" in move.request ? move.request.to : ""];
   return (
     <Change
@@ -57,12 +57,12 @@ function MoveForm({
       prepare={(field) => {
         const shareX10000 = Math.round(Number(field("share")) * 100);
         const person = api.claims.personal ? api.claims.person : field("person");
-        const result = `${to === "canary" ? "a " : ""}${stateName(to, shareX10000)}`;
+        const request = { game, version, etag, ...move.request, shareX10000, person, reason: field("reason") };
         return {
-          question: `${to ? `${name} will be ${result}` : move.label}. ${move.effect}`,
+          question: `${to ? `${name} will be ${describeState(to, shareX10000)}` : move.label}. ${move.effect}`,
           send: async () => {
-            await send(api, release, { game, version, ...move.request, shareX10000, person, reason: field("reason") });
-            return to ? `${name} is ${result}.` : `The alarm of ${name} is cleared.`;
+            const response = await api.any("StudioService/MoveRelease", request).catch(withAdvice);
+            return describeResult(response.release, move.request);
           },
         };
       }}
@@ -91,6 +91,7 @@ export function Decisions({ api, release, versions }: { api: Api; release: Relea
     async () => api.can("admin") && (await api.any("ClusterService/Status", {})).approvals === "by-token",
   ).value;
   if (!api.can("admin")) return <p class="quiet">Deciding on a release needs a token with the role admin.</p>;
+  if (!release.etag) return <p class="quiet">{notUpgraded}</p>;
   const pushed = release.history.some(
     (step) =>
       step.state === "draft" &&

@@ -9,6 +9,7 @@ import { leftOut } from "./coverage";
 import { Decisions } from "./decisions";
 import { Desk, OpenForm, useFreshKey } from "./desk";
 import { readDocument } from "./documents";
+import { GameStops, isInPlay, StopStates, type Stops, useStops } from "./game-stops";
 import { ReleaseView } from "./release";
 import { findReleases, ReleasePages, ReleaseSearch } from "./release-search";
 import { ReleaseState, stateName } from "./release-state";
@@ -71,7 +72,7 @@ export function Games({ api, route: { view, query } }: { api: Api; route: Route 
 
 async function readOverview(api: Api, query: Route["query"]) {
   const found = await findReleases(api, query);
-  const played = found.releases.filter(({ state, pinned }) => state === "live" || state === "canary" || pinned);
+  const played = found.releases.filter(isInPlay);
   const [returns, statuses] = await Promise.all([
     Promise.all(played.map((release) => returnsOf(api, release))),
     // GetRelease omits shards without a leader. Only an auditor can list the shards to detect that.
@@ -89,6 +90,7 @@ type Read = Awaited<ReturnType<typeof readOverview>>;
 /** An open form stays on the page while the releases cannot be read, because its outcome may be unknown. */
 function Overview({ api, query }: { api: Api; query: Route["query"] }) {
   const { value, error } = usePoll(useFreshKey("releases"), 5000, () => readOverview(api, query));
+  const stops = useStops(api);
   const auditor = api.roles.includes("auditor");
   return (
     <>
@@ -101,9 +103,10 @@ function Overview({ api, query }: { api: Api; query: Route["query"] }) {
             <Decisions api={api} release={release} versions={value.all.filter(({ game }) => game === release.game)} />
           </div>
         ))}
+      {value && <GameStops api={api} stops={stops} />}
       <OpenForm />
       <ReleaseSearch query={query} />
-      {value && <Tables read={value} auditor={auditor} />}
+      {value && <Tables read={value} stops={stops} auditor={auditor} />}
     </>
   );
 }
@@ -151,7 +154,7 @@ function Verdict({
   );
 }
 
-function Tables({ read: { releases, modes }, auditor }: { read: Read; auditor: boolean }) {
+function Tables({ read: { releases, modes }, stops, auditor }: { read: Read; stops: Stops; auditor: boolean }) {
   // Sorting by the number of rounds would reorder the rows while the user reads them.
   const weight = (m: (typeof modes)[number]) =>
     (m.alarm ? 4 : 0) + Number(m.outside) + Number(m.band !== undefined) + Math.sign(m.rounds);
@@ -199,6 +202,7 @@ function Tables({ read: { releases, modes }, auditor }: { read: Read; auditor: b
             <a href={linkTo("games/release", { game: r.game, version: r.version })}>{r.version}</a>,
             <>
               <ReleaseState release={r} />
+              <StopStates release={r} stops={stops} />
               {r.revisions
                 ?.filter(({ lastStep }) => ["checked", "needs_review", "approved", "live"].includes(lastStep.state))
                 .map(({ version, lastStep }) => `; ${version} ${stateName(lastStep.state)}`)}

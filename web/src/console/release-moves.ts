@@ -9,6 +9,29 @@ export interface Move {
   request: { to: string; acceptReport?: string } | { clearAlarm: string };
 }
 
+/** Names the other version that matters after a move to the release's present state. */
+export function effectOf({ game, state, liveVersion, previousVersion }: Release): string {
+  if (state === "live") return previousVersion ? `A rollback restores ${previousVersion}.` : "";
+  if (state !== "rolled_back" && state !== "retired") return "";
+  return liveVersion ? `Players get ${liveVersion}.` : `No version of ${game} is live.`;
+}
+
+function describePromotion({ revises, liveVersion }: Release): string {
+  if (revises) return `All players of its release get its front end and rules, in place of those of ${liveVersion}.`;
+  const replaced = liveVersion ? `Version ${liveVersion} will be retired. ` : "";
+  return `${replaced}New rounds use this version in every region, except at brands that pin a version.`;
+}
+
+const ifPinned = "A brand that pins this version gets no new rounds of the game until it changes the pin.";
+
+function describeRollback({ state, revises, liveVersion, previousVersion, skippedVersion }: Release): string {
+  const skipped = skippedVersion ? `, because ${skippedVersion} has been retired` : "";
+  const openRounds = "Open rounds can still be finished.";
+  if (revises) return `Players get the front end and rules of ${previousVersion}${skipped}.`;
+  if (state === "live") return `Version ${previousVersion} becomes live again${skipped}. ${ifPinned} ${openRounds}`;
+  return `The canary stops, and ${liveVersion ? `its players get ${liveVersion}` : "no version is live"}. ${openRounds}`;
+}
+
 /**
  * Returns the moves of a release or a revision, and a sentence for each that something other than its state
  * prevents. `versions` are the releases of its game, and `pushed` is true if the token has pushed it.
@@ -42,26 +65,13 @@ export function movesOf(release: Release, versions: Release[], pushed: boolean) 
     { to: "canary" },
     inCanary,
   );
-  offer(
-    is("approved", "canary") && !outdated,
-    "Promote",
-    revises
-      ? "All players of its release get its front end and rules."
-      : "New rounds use it in every region, except at brands that pin a version.",
-    { to: "live" },
-    inCanary,
-  );
-  const ifPinned = "A brand that pins this version gets no new rounds of the game until it changes the pin.";
-  // A node of v0.8.0 does not report `replaced`, and then the registry decides.
-  const alone = is("live") && !revises && others.every((other) => other.replaced === false);
+  offer(is("approved", "canary") && !outdated, "Promote", describePromotion(release), { to: "live" }, inCanary);
   offer(
     is("canary", "live"),
     "Roll back",
-    revises
-      ? "Players get the previous front end and rules."
-      : `${is("live") ? `The previous version becomes live again. ${ifPinned}` : "The canary stops."} Open rounds can still be finished.`,
+    describeRollback(release),
     { to: "rolled_back" },
-    alone && "There is no earlier version to roll back to.",
+    is("live") && !release.previousVersion && "There is no earlier version to roll back to.",
   );
   offer(
     is("checked", "approved") || (is("live") && !revises) || (is("retired") && replaced),

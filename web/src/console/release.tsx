@@ -7,6 +7,7 @@ import type { Api } from "./api";
 import { Checks } from "./checks";
 import { Decisions } from "./decisions";
 import { OpenForm, useFreshKey } from "./desk";
+import { GameStops, isInPlay, StopStates, useStops } from "./game-stops";
 import { ReleaseState, stateName } from "./release-state";
 import { linkTo } from "./route";
 import { RulesChanges } from "./rules-changes";
@@ -75,6 +76,7 @@ export function ReleaseView({ api, game, version }: { api: Api; game: string; ve
     ]),
   );
   const [release, versions = []] = [value?.[0].release, value?.[1].releases];
+  const stops = useStops(api, game);
   const review = release?.review;
   const outdated = Boolean(review?.newComparison) && ["checked", "approved"].includes(release?.state ?? "");
   return (
@@ -84,6 +86,7 @@ export function ReleaseView({ api, game, version }: { api: Api; game: string; ve
       </h1>
       <p>
         {release ? <ReleaseState release={release} /> : (error ?? "…")}
+        {release && <StopStates release={release} stops={stops} />}
         {outdated && ", but needs a new review"}
       </p>
       {release?.revises && (
@@ -94,6 +97,7 @@ export function ReleaseView({ api, game, version }: { api: Api; game: string; ve
       )}
       {release && <Alarms release={release} />}
       {release && <Decisions api={api} release={release} versions={versions} />}
+      {release && <GameStops api={api} stops={stops} haltable={isInPlay(release) ? game : undefined} />}
       <OpenForm />
       <JackpotShares api={api} game={game} />
       {review && (
