@@ -370,7 +370,9 @@ type CatalogueGame struct {
 	// They replace the catalogue's bets in the same currency.
 	Bets []*Bets `protobuf:"bytes,3,rep,name=bets,proto3" json:"bets,omitempty"`
 	// If set, new rounds use only this release, whichever is live or a canary.
-	Version       string `protobuf:"bytes,4,opt,name=version,proto3" json:"version,omitempty"`
+	Version string `protobuf:"bytes,4,opt,name=version,proto3" json:"version,omitempty"`
+	// A paused game starts no rounds, and keeps its other settings. Open rounds can finish.
+	Paused        bool `protobuf:"varint,5,opt,name=paused,proto3" json:"paused,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -431,6 +433,13 @@ func (x *CatalogueGame) GetVersion() string {
 		return x.Version
 	}
 	return ""
+}
+
+func (x *CatalogueGame) GetPaused() bool {
+	if x != nil {
+		return x.Paused
+	}
+	return false
 }
 
 // Bets holds the stakes of one currency.
@@ -1579,12 +1588,13 @@ const file_edgereel_v1_brand_proto_rawDesc = "" +
 	"\t_exponent\"d\n" +
 	"\tCatalogue\x12%\n" +
 	"\x04bets\x18\x01 \x03(\v2\x11.edgereel.v1.BetsR\x04bets\x120\n" +
-	"\x05games\x18\x02 \x03(\v2\x1a.edgereel.v1.CatalogueGameR\x05games\"z\n" +
+	"\x05games\x18\x02 \x03(\v2\x1a.edgereel.v1.CatalogueGameR\x05games\"\x92\x01\n" +
 	"\rCatalogueGame\x12\x12\n" +
 	"\x04game\x18\x01 \x01(\tR\x04game\x12\x14\n" +
 	"\x05modes\x18\x02 \x03(\tR\x05modes\x12%\n" +
 	"\x04bets\x18\x03 \x03(\v2\x11.edgereel.v1.BetsR\x04bets\x12\x18\n" +
-	"\aversion\x18\x04 \x01(\tR\aversion\"\x9b\x01\n" +
+	"\aversion\x18\x04 \x01(\tR\aversion\x12\x16\n" +
+	"\x06paused\x18\x05 \x01(\bR\x06paused\"\x9b\x01\n" +
 	"\x04Bets\x12\x1a\n" +
 	"\bcurrency\x18\x01 \x01(\tR\bcurrency\x12!\n" +
 	"\flevels_minor\x18\x02 \x03(\x03R\vlevelsMinor\x12#\n" +

@@ -918,9 +918,11 @@ type LinkedStep struct {
 	RoundCappedMinor int64 `protobuf:"varint,10,opt,name=round_capped_minor,json=roundCappedMinor,proto3" json:"round_capped_minor,omitempty"`
 	// Whether the game failed in this step.
 	Incident bool `protobuf:"varint,11,opt,name=incident,proto3" json:"incident,omitempty"`
-	// What was requested, as in PlayRequest, and what the step offered next.
-	Action      uint32 `protobuf:"varint,12,opt,name=action,proto3" json:"action,omitempty"`
-	Choice      uint32 `protobuf:"varint,13,opt,name=choice,proto3" json:"choice,omitempty"`
+	// The action that was requested, as in PlayRequest.
+	Action uint32 `protobuf:"varint,12,opt,name=action,proto3" json:"action,omitempty"`
+	// The option that was picked, as in PlayRequest.
+	Choice uint32 `protobuf:"varint,13,opt,name=choice,proto3" json:"choice,omitempty"`
+	// A bit mask of the actions that the step offered next, as in PlayResponse.
 	NextActions uint32 `protobuf:"varint,14,opt,name=next_actions,json=nextActions,proto3" json:"next_actions,omitempty"`
 	// Whether staff or the sweep played the step, because the round was abandoned.
 	WithoutPlayer bool `protobuf:"varint,15,opt,name=without_player,json=withoutPlayer,proto3" json:"without_player,omitempty"`

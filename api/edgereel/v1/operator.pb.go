@@ -1087,8 +1087,11 @@ type CashResponse struct {
 	Repeat bool `protobuf:"varint,6,opt,name=repeat,proto3" json:"repeat,omitempty"`
 	// The current balance. Set only if repeat is true.
 	BalanceNowMinor *int64 `protobuf:"varint,7,opt,name=balance_now_minor,json=balanceNowMinor,proto3,oneof" json:"balance_now_minor,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// Set with repeat if a node had to resend this call, whose own first attempt may thus be the one
+	// that was committed.
+	Resent        *bool `protobuf:"varint,8,opt,name=resent,proto3,oneof" json:"resent,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *CashResponse) Reset() {
@@ -1168,6 +1171,13 @@ func (x *CashResponse) GetBalanceNowMinor() int64 {
 		return *x.BalanceNowMinor
 	}
 	return 0
+}
+
+func (x *CashResponse) GetResent() bool {
+	if x != nil && x.Resent != nil {
+		return *x.Resent
+	}
+	return false
 }
 
 type IssuePlayerTokenRequest struct {
@@ -3739,7 +3749,7 @@ const file_edgereel_v1_operator_proto_rawDesc = "" +
 	"\bcurrency\x18\x04 \x01(\tR\bcurrency\x12\x16\n" +
 	"\x06reason\x18\x05 \x01(\tR\x06reason\x12\x1a\n" +
 	"\bapprover\x18\x06 \x01(\tR\bapprover\x12\x1a\n" +
-	"\bapproval\x18\a \x01(\tR\bapproval\"\xab\x02\n" +
+	"\bapproval\x18\a \x01(\tR\bapproval\"\xd3\x02\n" +
 	"\fCashResponse\x12#\n" +
 	"\rbalance_minor\x18\x01 \x01(\x03R\fbalanceMinor\x121\n" +
 	"\bposition\x18\x02 \x01(\v2\x15.edgereel.v1.PositionR\bposition\x12\x1c\n" +
@@ -3748,8 +3758,10 @@ const file_edgereel_v1_operator_proto_rawDesc = "" +
 	"\n" +
 	"debt_minor\x18\x05 \x01(\x03R\tdebtMinor\x12\x16\n" +
 	"\x06repeat\x18\x06 \x01(\bR\x06repeat\x12/\n" +
-	"\x11balance_now_minor\x18\a \x01(\x03H\x00R\x0fbalanceNowMinor\x88\x01\x01B\x14\n" +
-	"\x12_balance_now_minor\"\x8d\x01\n" +
+	"\x11balance_now_minor\x18\a \x01(\x03H\x00R\x0fbalanceNowMinor\x88\x01\x01\x12\x1b\n" +
+	"\x06resent\x18\b \x01(\bH\x01R\x06resent\x88\x01\x01B\x14\n" +
+	"\x12_balance_now_minorB\t\n" +
+	"\a_resent\"\x8d\x01\n" +
 	"\x17IssuePlayerTokenRequest\x12\x16\n" +
 	"\x06player\x18\x01 \x01(\tR\x06player\x12\x16\n" +
 	"\x06wallet\x18\x02 \x01(\tR\x06wallet\x12\x1f\n" +

@@ -655,9 +655,13 @@ type PlayRequest struct {
 	// Name of the bet mode for the first step of a round, e.g. "base".
 	Mode string `protobuf:"bytes,4,opt,name=mode,proto3" json:"mode,omitempty"`
 	// Stake of the first step of a round; 0 for its later steps.
-	StakeMinor int64  `protobuf:"varint,5,opt,name=stake_minor,json=stakeMinor,proto3" json:"stake_minor,omitempty"`
-	Action     uint32 `protobuf:"varint,6,opt,name=action,proto3" json:"action,omitempty"`
-	Choice     uint32 `protobuf:"varint,7,opt,name=choice,proto3" json:"choice,omitempty"`
+	StakeMinor int64 `protobuf:"varint,5,opt,name=stake_minor,json=stakeMinor,proto3" json:"stake_minor,omitempty"`
+	// What the player does in a later step of a round: the id of one of the game's actions in
+	// ListGames, whose bit is set in the previous response's next_actions. 0 in the first step.
+	Action uint32 `protobuf:"varint,6,opt,name=action,proto3" json:"action,omitempty"`
+	// The option that the player picks, from 0 to one less than the action's choices. 0 if the
+	// action has none.
+	Choice uint32 `protobuf:"varint,7,opt,name=choice,proto3" json:"choice,omitempty"`
 	// Set in the first step of a round to play one of the wallet's free_rounds, at that
 	// grant's stake. The round is then either free or rejected.
 	GrantId string `protobuf:"bytes,8,opt,name=grant_id,json=grantId,proto3" json:"grant_id,omitempty"`
@@ -763,16 +767,19 @@ func (x *PlayRequest) GetRequestId() string {
 }
 
 type PlayResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	WinMinor      int64                  `protobuf:"varint,1,opt,name=win_minor,json=winMinor,proto3" json:"win_minor,omitempty"`
-	BalanceMinor  int64                  `protobuf:"varint,2,opt,name=balance_minor,json=balanceMinor,proto3" json:"balance_minor,omitempty"`
-	Position      *Position              `protobuf:"bytes,3,opt,name=position,proto3" json:"position,omitempty"`
-	Round         string                 `protobuf:"bytes,4,opt,name=round,proto3" json:"round,omitempty"`
-	Step          uint64                 `protobuf:"varint,5,opt,name=step,proto3" json:"step,omitempty"`
-	RoundOpen     bool                   `protobuf:"varint,6,opt,name=round_open,json=roundOpen,proto3" json:"round_open,omitempty"`
-	RoundWinMinor int64                  `protobuf:"varint,7,opt,name=round_win_minor,json=roundWinMinor,proto3" json:"round_win_minor,omitempty"`
-	NextActions   uint32                 `protobuf:"varint,8,opt,name=next_actions,json=nextActions,proto3" json:"next_actions,omitempty"`
-	ModuleDigest  string                 `protobuf:"bytes,9,opt,name=module_digest,json=moduleDigest,proto3" json:"module_digest,omitempty"`
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	WinMinor     int64                  `protobuf:"varint,1,opt,name=win_minor,json=winMinor,proto3" json:"win_minor,omitempty"`
+	BalanceMinor int64                  `protobuf:"varint,2,opt,name=balance_minor,json=balanceMinor,proto3" json:"balance_minor,omitempty"`
+	Position     *Position              `protobuf:"bytes,3,opt,name=position,proto3" json:"position,omitempty"`
+	Round        string                 `protobuf:"bytes,4,opt,name=round,proto3" json:"round,omitempty"`
+	Step         uint64                 `protobuf:"varint,5,opt,name=step,proto3" json:"step,omitempty"`
+	// Set if the round needs another step. Its win reaches the balance in the step that closes it.
+	RoundOpen     bool  `protobuf:"varint,6,opt,name=round_open,json=roundOpen,proto3" json:"round_open,omitempty"`
+	RoundWinMinor int64 `protobuf:"varint,7,opt,name=round_win_minor,json=roundWinMinor,proto3" json:"round_win_minor,omitempty"`
+	// A bit mask of the actions that the next step may send: bit n allows the action with the id n,
+	// so 6 allows the actions 1 and 2. It is 0 if the round has ended.
+	NextActions  uint32 `protobuf:"varint,8,opt,name=next_actions,json=nextActions,proto3" json:"next_actions,omitempty"`
+	ModuleDigest string `protobuf:"bytes,9,opt,name=module_digest,json=moduleDigest,proto3" json:"module_digest,omitempty"`
 	// Empty if the step leaves its round open in a game that may hide draws. So is the position's
 	// receipt_salt. LookUpStep returns both once the round has closed.
 	DrawsDigest string `protobuf:"bytes,10,opt,name=draws_digest,json=drawsDigest,proto3" json:"draws_digest,omitempty"`

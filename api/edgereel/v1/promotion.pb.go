@@ -149,8 +149,10 @@ type GrantFreeRoundsResponse struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Position *Position              `protobuf:"bytes,1,opt,name=position,proto3" json:"position,omitempty"`
 	// Set if the grant was already committed.
-	Repeat        bool   `protobuf:"varint,2,opt,name=repeat,proto3" json:"repeat,omitempty"`
-	Wallet        string `protobuf:"bytes,3,opt,name=wallet,proto3" json:"wallet,omitempty"`
+	Repeat bool   `protobuf:"varint,2,opt,name=repeat,proto3" json:"repeat,omitempty"`
+	Wallet string `protobuf:"bytes,3,opt,name=wallet,proto3" json:"wallet,omitempty"`
+	// As in CashResponse.
+	Resent        *bool `protobuf:"varint,4,opt,name=resent,proto3,oneof" json:"resent,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -204,6 +206,13 @@ func (x *GrantFreeRoundsResponse) GetWallet() string {
 		return x.Wallet
 	}
 	return ""
+}
+
+func (x *GrantFreeRoundsResponse) GetResent() bool {
+	if x != nil && x.Resent != nil {
+		return *x.Resent
+	}
+	return false
 }
 
 type ListFreeRoundsRequest struct {
@@ -403,8 +412,10 @@ type CancelFreeRoundsResponse struct {
 	Position        *Position `protobuf:"bytes,2,opt,name=position,proto3" json:"position,omitempty"`
 	// Set if the grant was already cancelled. The other fields are then those of the
 	// original response.
-	Repeat        bool   `protobuf:"varint,3,opt,name=repeat,proto3" json:"repeat,omitempty"`
-	Wallet        string `protobuf:"bytes,4,opt,name=wallet,proto3" json:"wallet,omitempty"`
+	Repeat bool   `protobuf:"varint,3,opt,name=repeat,proto3" json:"repeat,omitempty"`
+	Wallet string `protobuf:"bytes,4,opt,name=wallet,proto3" json:"wallet,omitempty"`
+	// As in CashResponse.
+	Resent        *bool `protobuf:"varint,5,opt,name=resent,proto3,oneof" json:"resent,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -467,6 +478,13 @@ func (x *CancelFreeRoundsResponse) GetWallet() string {
 	return ""
 }
 
+func (x *CancelFreeRoundsResponse) GetResent() bool {
+	if x != nil && x.Resent != nil {
+		return *x.Resent
+	}
+	return false
+}
+
 var File_edgereel_v1_promotion_proto protoreflect.FileDescriptor
 
 const file_edgereel_v1_promotion_proto_rawDesc = "" +
@@ -484,11 +502,13 @@ const file_edgereel_v1_promotion_proto_rawDesc = "" +
 	"\rmax_win_minor\x18\b \x01(\x03R\vmaxWinMinor\x12\x16\n" +
 	"\x06reason\x18\t \x01(\tR\x06reason\x12\x16\n" +
 	"\x06player\x18\n" +
-	" \x01(\tR\x06player\"|\n" +
+	" \x01(\tR\x06player\"\xa4\x01\n" +
 	"\x17GrantFreeRoundsResponse\x121\n" +
 	"\bposition\x18\x01 \x01(\v2\x15.edgereel.v1.PositionR\bposition\x12\x16\n" +
 	"\x06repeat\x18\x02 \x01(\bR\x06repeat\x12\x16\n" +
-	"\x06wallet\x18\x03 \x01(\tR\x06wallet\"/\n" +
+	"\x06wallet\x18\x03 \x01(\tR\x06wallet\x12\x1b\n" +
+	"\x06resent\x18\x04 \x01(\bH\x00R\x06resent\x88\x01\x01B\t\n" +
+	"\a_resent\"/\n" +
 	"\x15ListFreeRoundsRequest\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\"\xb4\x01\n" +
 	"\x16ListFreeRoundsResponse\x12/\n" +
@@ -501,12 +521,14 @@ const file_edgereel_v1_promotion_proto_rawDesc = "" +
 	"\bgrant_id\x18\x02 \x01(\tR\agrantId\x12\x16\n" +
 	"\x06reason\x18\x03 \x01(\tR\x06reason\x12\x16\n" +
 	"\x06player\x18\x04 \x01(\tR\x06player\x12\x1a\n" +
-	"\bcurrency\x18\x05 \x01(\tR\bcurrency\"\xa8\x01\n" +
+	"\bcurrency\x18\x05 \x01(\tR\bcurrency\"\xd0\x01\n" +
 	"\x18CancelFreeRoundsResponse\x12)\n" +
 	"\x10rounds_cancelled\x18\x01 \x01(\rR\x0froundsCancelled\x121\n" +
 	"\bposition\x18\x02 \x01(\v2\x15.edgereel.v1.PositionR\bposition\x12\x16\n" +
 	"\x06repeat\x18\x03 \x01(\bR\x06repeat\x12\x16\n" +
-	"\x06wallet\x18\x04 \x01(\tR\x06wallet2\xac\x02\n" +
+	"\x06wallet\x18\x04 \x01(\tR\x06wallet\x12\x1b\n" +
+	"\x06resent\x18\x05 \x01(\bH\x00R\x06resent\x88\x01\x01B\t\n" +
+	"\a_resent2\xac\x02\n" +
 	"\x10PromotionService\x12\\\n" +
 	"\x0fGrantFreeRounds\x12#.edgereel.v1.GrantFreeRoundsRequest\x1a$.edgereel.v1.GrantFreeRoundsResponse\x12Y\n" +
 	"\x0eListFreeRounds\x12\".edgereel.v1.ListFreeRoundsRequest\x1a#.edgereel.v1.ListFreeRoundsResponse\x12_\n" +
@@ -559,6 +581,8 @@ func file_edgereel_v1_promotion_proto_init() {
 		return
 	}
 	file_edgereel_v1_common_proto_init()
+	file_edgereel_v1_promotion_proto_msgTypes[1].OneofWrappers = []any{}
+	file_edgereel_v1_promotion_proto_msgTypes[5].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

@@ -2600,8 +2600,10 @@ type ReportedStep struct {
 	BalanceMinor  int64  `protobuf:"varint,6,opt,name=balance_minor,json=balanceMinor,proto3" json:"balance_minor,omitempty"`
 	// The node reads the remaining fields from its journal. They are empty if the operation
 	// is not a game step, or if the record is lost.
-	Step   uint64 `protobuf:"varint,7,opt,name=step,proto3" json:"step,omitempty"`
+	Step uint64 `protobuf:"varint,7,opt,name=step,proto3" json:"step,omitempty"`
+	// The action that was requested, as in PlayRequest.
 	Action uint32 `protobuf:"varint,8,opt,name=action,proto3" json:"action,omitempty"`
+	// The option that was picked, as in PlayRequest.
 	Choice uint32 `protobuf:"varint,9,opt,name=choice,proto3" json:"choice,omitempty"`
 	Output []byte `protobuf:"bytes,10,opt,name=output,proto3" json:"output,omitempty"`
 	// As in PlayResponse.

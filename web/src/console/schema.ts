@@ -60,7 +60,7 @@ export interface GetBrandRequest { operator: string; language: string }
 export interface RoundCostLimit { currency: string; maxRoundCostMinor: string; higherRoundCostMinor: string }
 export interface JurisdictionProfile { name: string; minCycleMs: string; roundCostLimits: RoundCostLimit[]; noFeatureBuy: boolean; realityCheckIntervalMs: string; presentation: PresentationRules; confirmIncreases: boolean; gameSwitchMs: string }
 export interface Bets { currency: string; levelsMinor: string[]; defaultMinor: string; maxRoundCostMinor: string }
-export interface CatalogueGame { game: string; modes: string[]; bets: Bets[]; version: string }
+export interface CatalogueGame { game: string; modes: string[]; bets: Bets[]; version: string; paused: boolean }
 export interface Catalogue { bets: Bets[]; games: CatalogueGame[] }
 export interface BrandCurrency { currency: string; exponent: number; minStakeMinor: string; maxStakeMinor: string }
 export interface Brand { operator: string; revision: string; jurisdiction: string; profile: JurisdictionProfile; minCycleMs: string; secondApprover: boolean; frameOrigins: string[]; timeZone: string; abandonedAfterMs: string; realityCheckIntervalMs: string; catalogue: Catalogue; hasCatalogue: boolean; changedAtMs: string; currencies: BrandCurrency[]; seamless: boolean; outboxHeld: boolean; jackpotsHeld: boolean; jackpots: JackpotPool[]; languages: string[]; area: string }
@@ -85,11 +85,11 @@ export interface GrantCeiling { currency: string; dailyStakesMinor: string }
 export interface AccessPolicy { operator: string; revision: string; keys: SigningKey[]; requireSignatures: boolean; networks: string[]; unsignedGrants: GrantCeiling[] }
 export interface GetAccessResponse { policy: AccessPolicy }
 export interface GrantFreeRoundsRequest { wallet: string; grantId: string; games: string[]; stakeMinor: string; currency: string; rounds: number; expiresAtMs: string; maxWinMinor: string; reason: string; player: string }
-export interface GrantFreeRoundsResponse { position: Position; repeat: boolean; wallet: string }
+export interface GrantFreeRoundsResponse { position: Position; repeat: boolean; wallet: string; resent: boolean }
 export interface ListFreeRoundsRequest { wallet: string }
 export interface ListFreeRoundsResponse { grants: FreeRounds[]; currency: string; exponent: number; position: Position }
 export interface CancelFreeRoundsRequest { wallet: string; grantId: string; reason: string; player: string; currency: string }
-export interface CancelFreeRoundsResponse { roundsCancelled: number; position: Position; repeat: boolean; wallet: string }
+export interface CancelFreeRoundsResponse { roundsCancelled: number; position: Position; repeat: boolean; wallet: string; resent: boolean }
 export interface ListBlocksRequest { player: string; wallet: string }
 export interface ListBlocksResponse { blocks: BlockRecord[]; wallets: string[]; player: string }
 export interface MatchPlayersRequest { players: string[]; listId: string }
