@@ -37,6 +37,18 @@ func (m Meta) Holder() string {
 	return ""
 }
 
+// TokenOperator returns the operator whose token requested the operation, or "" if Actor names none.
+func (m Meta) TokenOperator() string {
+	if operator, isShared := strings.CutPrefix(m.Actor, sharedTokenPrefix); isShared {
+		return operator
+	}
+	if !m.isPersonal() {
+		return ""
+	}
+	operator, _, _ := strings.CutLast(m.Holder(), "/")
+	return operator
+}
+
 func (m Meta) isPersonal() bool { return strings.HasPrefix(m.Actor, personalTokenPrefix) }
 
 // RequestedBy reports whether the operation was requested with person's personal token.

@@ -356,11 +356,11 @@ func (o *Block) check() error {
 // the block state is encoded into the Identity field of a Claim that has no wallet or
 // currency.
 func (s *Shard) blockPerson(o *Block) (*Result, error) {
-	b, err := s.personBlock(o.Lookup)
+	old, err := s.personBlock(o.Lookup)
 	if err != nil {
 		return nil, err
 	}
-	b, repeat, err := s.nextBlock(b, o)
+	b, repeat, err := s.nextBlock(old, o)
 	if b == nil {
 		return repeat, err
 	}
@@ -372,7 +372,7 @@ func (s *Shard) blockPerson(o *Block) (*Result, error) {
 		b.number = number
 	}
 	s.keepPersonBlock(o.Lookup, b)
-	return &Result{}, nil
+	return s.directoryBlockResult(o, old, b), nil
 }
 
 func (s *Shard) keepPersonBlock(lookup Hash, b *block) {

@@ -127,7 +127,7 @@ func (o *GrantFreeRounds) checkPlayable(s *Shard, a *account) error {
 		}
 		switch offer, offered := s.offerTo(a, name); {
 		case !offered:
-			return notOffered(name, a.currency.Code)
+			return s.operators[a.operator].notOffered(name, a.currency.Code)
 		case !offer.allowsCost(o.StakeMinor):
 			return refuse(CodeStakeLimit, "the stake is %s; a round of game %q may cost at most %s", a.currency.Text(o.StakeMinor), name, a.currency.Text(offer.Bets.MaxRoundCostMinor))
 		}

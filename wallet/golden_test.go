@@ -18,7 +18,7 @@ var update = flag.Bool("update", false, "write golden files and histories instea
 
 // samples is one operation of each kind with every field set.
 func samples() []wallet.Op {
-	return slices.Concat(samplesV1(), samplesV2(), samplesV3(), samplesV5(), samplesV6(), samplesV7(), samplesSeamless(), samplesErasure(), samplesKeyFiles(), samplesV8(), samplesV9(), samplesV10(), samplesKeyRecords(), samplesAreaEpoch(), samplesReplay())
+	return slices.Concat(samplesV1(), samplesV2(), samplesV3(), samplesV5(), samplesV6(), samplesV7(), samplesSeamless(), samplesErasure(), samplesKeyFiles(), samplesV8(), samplesV9(), samplesV10(), samplesKeyRecords(), samplesAreaEpoch(), samplesReplay(), samplesPausedGames())
 }
 
 // samplesV9 are operations with the parts that version 9 added.
@@ -285,7 +285,7 @@ func TestSamples_AreComplete(t *testing.T) {
 // An operation that says what a build does not know would stop that build's replicas: it may
 // go into an entry only once all of them know it.
 func TestVersionOf_WhatAnOperationSays(t *testing.T) {
-	for version, ops := range map[uint8][]wallet.Op{1: samplesV1(), 2: samplesV2(), 3: samplesV3(), 5: samplesV5(), 6: samplesV6(), 7: slices.Concat(samplesV7(), samplesSeamless(), samplesErasure(), samplesKeyFiles()), 8: samplesV8(), 11: slices.Concat(samplesKeyRecords(), samplesAreaEpoch()), 12: samplesReplay()} {
+	for version, ops := range map[uint8][]wallet.Op{1: samplesV1(), 2: samplesV2(), 3: samplesV3(), 5: samplesV5(), 6: samplesV6(), 7: slices.Concat(samplesV7(), samplesSeamless(), samplesErasure(), samplesKeyFiles()), 8: samplesV8(), 11: slices.Concat(samplesKeyRecords(), samplesAreaEpoch()), 12: samplesReplay(), 13: samplesPausedGames()} {
 		for _, op := range ops {
 			if got := wallet.VersionOf(op); got != version {
 				t.Errorf("%s %+v needs version %d, want %d", op.Kind(), op, got, version)

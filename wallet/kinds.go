@@ -29,6 +29,7 @@ import (
 //   - Version 12 lets an unblock without an ID lift only a single block, and never a money freeze.
 //     It reserves undone debits, and recognises the calls that an operator repeats after a restore.
 //   - Version 13 keeps the actor and reason of a halt.
+//     It lets a catalogue pause a game, and marks the Block that changes a player's blocks.
 const Version uint8 = 13
 
 // MinVersion is the oldest ledger version at which a shard serves calls. Entries and snapshots of

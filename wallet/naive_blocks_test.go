@@ -112,3 +112,41 @@ func TestShard_NaiveBlocks(t *testing.T) {
 		t.Errorf("a refusal never occurred: %v", met)
 	}
 }
+
+// The player directory marks exactly the requests that change a player's blocks.
+func TestDirectory_NaiveBlockDecisions(t *testing.T) {
+	for _, version := range []uint8{12, 13} {
+		w := newWorld(t)
+		w.must(&wallet.Activate{Version: version})
+		r := rand.New(rand.NewPCG(7, 8))
+		n := naiveBlocks{}
+		met := map[bool]int{}
+		for i := range 600 {
+			w.pass(hourMS)
+			n.at(w.nowMS)
+			before := maps.Clone(n)
+			name := []string{"", "aml", "request"}[r.IntN(3)]
+			var b naiveBlock
+			if name != "" && r.IntN(2) == 0 {
+				b = drawBlock(r, name, w.nowMS)
+				n.place(name, b)
+			} else {
+				n.lift(name, w.nowMS)
+			}
+			op := w.blockChange(b.what, wallet.BlockChange{ID: name, UntilMS: b.untilMS, SelfExclusion: b.self})
+			op.Wallet, op.Lookup = wallet.ID{}, wallet.Hash{1}
+			op.Actor = wallet.TokenActor(operator, "ann")
+			res := w.apply(op)[0]
+			changed := !maps.Equal(before, n)
+			if got := res.ChangesPlayerBlocks(); got != (changed && version >= 13) {
+				t.Fatalf("version %d, operation %d: %q %+v is marked %t, from %+v to %+v", version, i, name, b, got, before, n)
+			}
+			if res.Code == wallet.CodeOK {
+				met[changed]++
+			}
+		}
+		if min(met[true], met[false]) < 10 {
+			t.Errorf("an outcome was too rare: %v", met)
+		}
+	}
+}

@@ -31,7 +31,9 @@ func randomSettings(r *rand.Rand) *wallet.OperatorSettings {
 	if r.IntN(5) > 0 {
 		set.Catalogue = &wallet.OperatorCatalogue{Bets: bets()}
 		for _, game := range someOf(r, "lines", "spins") {
-			set.Catalogue.Games = append(set.Catalogue.Games, wallet.OfferedGame{Game: game, Modes: someOf(r, "base", "ante"), Bets: bets()})
+			set.Catalogue.Games = append(set.Catalogue.Games, wallet.OfferedGame{
+				Game: game, Modes: someOf(r, "base", "ante"), Bets: bets(), Paused: r.IntN(6) == 0,
+			})
 		}
 	}
 	return set
@@ -42,7 +44,7 @@ func naiveOffer(set *wallet.OperatorSettings, mode string, stake, cost int64) wa
 	bets, caps, offered := map[string]wallet.Bets{}, map[string]int64{}, set.Catalogue == nil
 	if !offered {
 		for _, g := range set.Catalogue.Games {
-			if g.Game == "lines" {
+			if g.Game == "lines" && !g.Paused {
 				offered = len(g.Modes) == 0 || slices.Contains(g.Modes, mode)
 				for _, b := range slices.Concat(set.Catalogue.Bets, g.Bets) {
 					bets[b.Currency] = b
@@ -98,7 +100,8 @@ func TestShard_NaiveOffers(t *testing.T) {
 		if len(rules.LevelsMinor) > 0 && !slices.Contains(rules.LevelsMinor, rules.DefaultMinor) {
 			t.Fatalf("the default bet is not a level: %+v", rules)
 		}
-		w.must(change(&wallet.OperatorSettings{Catalogue: &wallet.OperatorCatalogue{}}))
+		closed := &wallet.OperatorCatalogue{Games: someOf(r, wallet.OfferedGame{Game: "lines", Paused: true})}
+		w.must(change(&wallet.OperatorSettings{Catalogue: closed}))
 		if met[want]++; want == wallet.CodeOK { // nothing is offered now, but the round goes on
 			if !w.one(first).Repeat {
 				t.Fatal("a retry started another round")
@@ -127,6 +130,24 @@ func rulesAllow(r wallet.GameRules, req *wallet.PlayRequest, cost int64) bool {
 func TestOperator_SettingsNeedVersion6(t *testing.T) {
 	newWorld(t).refused(wallet.NotAppliedRetryable, wallet.CodeUnsupportedVersion,
 		&wallet.Activate{Version: 5}, &wallet.Operator{Operator: operator, Settings: &wallet.OperatorSettings{Revision: 1}})
+}
+
+// samplesPausedGames are operations with the parts that version 13 added.
+func samplesPausedGames() []wallet.Op {
+	var newest *wallet.Operator
+	for _, op := range slices.Concat(samplesV10(), samplesAreaEpoch()) {
+		if profile, ok := op.(*wallet.Operator); ok {
+			newest = profile
+		}
+	}
+	newest.Settings.Catalogue.Games[0].Paused = true
+	return []wallet.Op{newest}
+}
+
+func TestOperator_PausedGamesNeedVersion13(t *testing.T) {
+	paused := &wallet.OperatorCatalogue{Games: []wallet.OfferedGame{{Game: "lines", Paused: true}}}
+	profile := &wallet.Operator{Operator: operator, Settings: &wallet.OperatorSettings{Revision: 1, Catalogue: paused}}
+	newWorld(t).refused(wallet.NotAppliedRetryable, wallet.CodeUnsupportedVersion, &wallet.Activate{Version: 12}, profile)
 }
 
 func TestOffer_DoesNotAllocate(t *testing.T) {

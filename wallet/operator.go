@@ -45,6 +45,9 @@ func (o *Operator) decode(r *reader) {
 }
 
 func (o *Operator) fieldsVersion() uint8 {
+	if o.HasPausedGames() {
+		return versionPausedGames
+	}
 	if o.settings().SeamlessEpoch != 0 {
 		return versionAreaEpochs
 	}

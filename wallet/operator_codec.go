@@ -39,6 +39,7 @@ func (o *OperatorSettings) encode(w *writer) {
 		w.byte(tagGameSwitch)
 		w.int(o.Rules.GameSwitchMS)
 	}
+	o.Catalogue.encodePauses(w)
 	if o.hasJackpots() {
 		w.byte(tagPools)
 		w.string(o.JackpotCluster)
@@ -78,6 +79,7 @@ func (o *OperatorSettings) decode(r *reader) {
 		o.Rules.GameSwitchMS = r.int()
 		r.set(o.Rules.GameSwitchMS != 0)
 	}
+	o.Catalogue.decodePauses(r)
 	if r.tagged(tagPools) {
 		o.JackpotCluster, o.Jackpots = r.string(), decodeEach(r, decodePool)
 		r.set(o.hasJackpots())

@@ -36,7 +36,7 @@ func (o *Operator) offer(game, currency string, higherStakes bool) (Offer, bool)
 	offer := Offer{noFeatureBuy: set.Rules.NoFeatureBuy}
 	if c := set.Catalogue; c != nil {
 		g := c.find(game)
-		if g == nil {
+		if g == nil || g.Paused {
 			return Offer{}, false
 		}
 		offer.modes = g.Modes
@@ -91,12 +91,15 @@ func (o *Offer) allowsCost(costMinor int64) bool {
 // be nil.
 func (o *Operator) CheckOffered(game, currency string) error {
 	if _, offered := o.Offer(game, currency); !offered {
-		return notOffered(game, currency)
+		return o.notOffered(game, currency)
 	}
 	return nil
 }
 
-func notOffered(game, currency string) error {
+func (o *Operator) notOffered(game, currency string) error {
+	if g := o.settings().Catalogue.find(game); g != nil && g.Paused {
+		return refuse(CodeNotOffered, "the operator has paused game %q", game)
+	}
 	return refuse(CodeNotOffered, "the operator does not offer game %.64q in %s", game, currency)
 }
 
@@ -107,7 +110,7 @@ func (s *Shard) checkOffer(a *account, game string, mode Mode, req *PlayRequest,
 	levels := offer.Bets.LevelsMinor
 	switch {
 	case !offered:
-		return notOffered(game, a.currency.Code)
+		return s.operators[a.operator].notOffered(game, a.currency.Code)
 	case !offer.AllowsMode(mode.Name, mode.CostX100):
 		return refuse(CodeNotOffered, "the operator does not offer mode %q of game %q", mode.Name, game)
 	case !offer.allowsCost(costMinor):

@@ -89,6 +89,8 @@ type OfferedGame struct {
 	Bets []Bets
 	// Version pins the game to one release, unless it is empty. It requires ledger version 8.
 	Version string
+	// Paused stops new rounds, as if the game were not listed. It requires ledger version 13.
+	Paused bool
 }
 
 // Bets holds the stakes of one currency. A field with the zero value restricts nothing.

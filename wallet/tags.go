@@ -46,6 +46,7 @@ const (
 	tagPins            = 0x7a
 	tagSeamlessEpoch   = 0x7b
 	tagGameSwitch      = 0x7c
+	tagPausedGames     = 0x7d
 	tagPools           = 0x7e
 	tagPoolOptions     = 0x7f
 )

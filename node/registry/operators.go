@@ -43,9 +43,15 @@ func (s *State) OperatorsEditedAfter(seq uint64) (edited []*wallet.Operator) {
 	return edited
 }
 
+// CanStore reports whether every replica can decode a profile under the active rules.
+func (s *State) CanStore(profile *wallet.Operator) bool {
+	return s.rules >= pausedGameRules || !profile.HasPausedGames()
+}
+
 func (e *editing) putOperator(op *PutOperator) *Refusal {
 	profile, err := wallet.DecodeOperator(op.Profile)
-	if err != nil || profile.Check() != nil || profile.Revision() <= op.Replaces {
+	isValid := err == nil && profile.Check() == nil && e.CanStore(profile)
+	if !isValid || profile.Revision() <= op.Replaces {
 		return invalid("the operation needs a valid profile with a new revision")
 	}
 	name := profile.Operator

@@ -44,3 +44,16 @@ func TestPins_FollowTheLifeOfARelease(t *testing.T) {
 		t.Error("the shards would keep the withdrawn release")
 	}
 }
+
+// A replica of rules 9 cannot decode such a profile, so all others must refuse it too.
+func TestPutOperator_PausedGamesNeedRules10(t *testing.T) {
+	paused := &wallet.OperatorCatalogue{Games: []wallet.OfferedGame{{Game: "reels", Paused: true}}}
+	profile := &wallet.Operator{Operator: "nova", Settings: &wallet.OperatorSettings{Revision: 1, Catalogue: paused}}
+	put := &registry.PutOperator{Summary: "pause", Profile: wallet.EncodeOp(profile)}
+	for rules, want := range map[int]bool{9: false, 10: true} {
+		state, res := registry.NewState().Apply(&registry.Op{ID: "1", Version: rules, Person: "nova", PutOperator: put})
+		if got := state.Operator("nova").HasPausedGames(); got != want || (res.Refusal == nil) != want {
+			t.Errorf("rules %d: stored %t, with the refusal %v", rules, got, res.Refusal)
+		}
+	}
+}

@@ -42,6 +42,7 @@ import (
 //
 // Rules 10 record how a revision's pay table compares with the wins of its module.
 // They also compare the etag of a decision on a release.
+// They added the profiles of ledger version 13, in which a game can be paused.
 const (
 	firstRules    = 1
 	actorRules    = 3
@@ -59,8 +60,9 @@ const (
 
 	switchRules = 9
 
-	payTableRules = 10
-	etagRules     = 10
+	payTableRules   = 10
+	etagRules       = 10
+	pausedGameRules = 10
 
 	newestRules = 10
 )

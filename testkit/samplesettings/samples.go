@@ -74,7 +74,7 @@ func operator() *wallet.Operator {
 			ConfirmIncreases: true, NoFeatureBuy: true, RealityCheckIntervalMS: 30_000, GameSwitchMS: 10_000,
 			Presentation: wallet.PresentationRules{NoAutoplay: true, NoTurbo: true, NoLossCelebration: true, ShowNetPosition: true, ShowElapsedTime: true},
 		},
-		Catalogue:  &wallet.OperatorCatalogue{Bets: bets, Games: []wallet.OfferedGame{{Game: "released", Version: "0.9", Modes: []string{"base"}, Bets: bets}}},
+		Catalogue:  &wallet.OperatorCatalogue{Bets: bets, Games: []wallet.OfferedGame{{Game: "released", Version: "0.9", Modes: []string{"base"}, Bets: bets, Paused: true}}},
 		Currencies: []wallet.OperatorCurrency{{Currency: wallet.Currency{Code: "USDT", Exponent: 8}, MinStakeMinor: 1e7, MaxStakeMinor: 1e10}},
 
 		SeamlessCluster: "sample", SeamlessEpoch: 2, JackpotCluster: "sample", Area: &wallet.OperatorArea{Name: "eu", Shards: []uint32{1, 2}},
