@@ -155,7 +155,8 @@ var webhookName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
 // webhookKinds lists the kinds of events that an operator can get. "jackpot" selects the plays that add a prize.
 var webhookKinds = []string{
 	"deposit", "withdraw", "reverse", "chargeback", "correction", "play", "jackpot", "incident", "freeze", "resolve", "grant_free_rounds", "cancel_free_rounds",
-	"open_wallet", "close_wallet", "open_session", "close_session", "block", "unblock", "set_limits", "sign_out", "operator", "new_epoch", "clock_set_back", "rewind", "gap",
+	"open_wallet", "close_wallet", "open_session", "close_session", "block", "unblock", "block_placed", "block_lifted",
+	"set_limits", "sign_out", "operator", "new_epoch", "clock_set_back", "rewind", "gap",
 }
 
 func (f *File) validate() error {

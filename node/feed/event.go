@@ -80,6 +80,15 @@ var audiences = map[wallet.Kind]audience{
 	wallet.KindReadPots:   nobody,
 }
 
+// audienceOf returns who gets the event of a record. Only ledger version 13 marks the change of a
+// player's blocks, so no earlier record gains an event.
+func audienceOf(res *wallet.Result) audience {
+	if res.ChangesPlayerBlocks() {
+		return namedOperator
+	}
+	return audiences[res.Kind]
+}
+
 var resolutions = map[wallet.Resolution]string{wallet.Refund: "refund", wallet.PayWinSoFar: "pay_win_so_far", wallet.PlayOn: "play_on"}
 
 // eventOf converts an applied operation. operator owns its wallet, if it has one.
@@ -140,7 +149,11 @@ func addDetails(e *edgereelv1.FeedEvent, op wallet.Op) {
 			e.Kind = "freeze"
 		}
 	case *wallet.Block:
-		addBlocks(e, o)
+		if e.GetWallet() == "" {
+			addBlockDecision(e, o)
+		} else {
+			addBlocks(e, o)
+		}
 	case *wallet.SetLimits:
 		e.Details = limitDetails(o)
 	case *wallet.Operator:
@@ -165,29 +178,6 @@ func operatorDetails(o *wallet.Operator) map[string]string {
 	return map[string]string{"time_zone": cmp.Or(o.Settings.TimeZone, "UTC"), "changed_at_ms": strconv.FormatInt(o.Settings.ChangedAtMS, 10)}
 }
 
-// addBlocks describes the blocks that are in force after the operation. Lifting one of several
-// is not an "unblock", because a consumer would take that to mean that the player may play.
-func addBlocks(e *edgereelv1.FeedEvent, o *wallet.Block) {
-	blocked, untilMS := o.Blocked, int64(0)
-	if o.Copy != nil {
-		atMS := e.GetTimeMs()
-		if o.Blocked != 0 && o.Change != nil && o.Change.UntilMS != 0 {
-			atMS = min(atMS, o.Change.UntilMS-1) // shard time can be ahead of the clocks, which blocks follow
-		}
-		blocked, untilMS = o.Copy.Blocked(atMS), expiryMS(*o.Copy)
-	}
-	e.Details = map[string]string{
-		"blocks_play":     strconv.FormatBool(blocked&wallet.BlockedPlay != 0),
-		"blocks_deposit":  strconv.FormatBool(blocked&wallet.BlockedDeposit != 0),
-		"blocks_withdraw": strconv.FormatBool(blocked&wallet.BlockedWithdraw != 0),
-	}
-	if blocked == 0 {
-		e.Kind = "unblock"
-	} else if untilMS != 0 {
-		e.Details["until_ms"] = strconv.FormatInt(untilMS, 10)
-	}
-}
-
 func limitDetails(o *wallet.SetLimits) map[string]string {
 	details := map[string]string{}
 	for kind, value := range o.Requested() {
@@ -197,15 +187,4 @@ func limitDetails(o *wallet.SetLimits) map[string]string {
 		details["confirmed"] = "true"
 	}
 	return details
-}
-
-// expiryMS returns when the last of the blocks expires, or 0 if one has to be lifted.
-func expiryMS(blocks wallet.BlockRecords) (ms int64) {
-	for _, b := range blocks {
-		if !b.Expires {
-			return 0
-		}
-		ms = max(ms, b.UntilMS)
-	}
-	return ms
 }

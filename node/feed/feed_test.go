@@ -265,7 +265,7 @@ func TestEvent_PlayerProtection(t *testing.T) {
 		"an unblock of version 5":     {&wallet.Block{}, "unblock", "blocks_play", "false"},
 		"limits that a restore keeps": {&wallet.SetLimits{Restored: limits}, "set_limits", "daily_loss", "700"},
 	} {
-		if e := eventOf(c.op, &wallet.Result{Kind: c.op.Kind(), TimeMS: 1000}, "acme"); e.GetKind() != c.kind || e.GetDetails()[c.detail] != c.value {
+		if e := eventOf(c.op, &wallet.Result{Kind: c.op.Kind(), Wallet: acmeWallet, TimeMS: 1000}, "acme"); e.GetKind() != c.kind || e.GetDetails()[c.detail] != c.value {
 			t.Errorf("%s: got %v, want %s with %s=%q", name, e, c.kind, c.detail, c.value)
 		}
 	}

@@ -180,7 +180,7 @@ func (r *reader) visit(response *edgereelv1.FollowResponse, rec *journal.Record)
 	if res.Kind == wallet.KindUndonePayment {
 		return r.addVoided(response, rec)
 	}
-	audience, setBack := audiences[res.Kind], res.TimeMS < watermarkMS
+	audience, setBack := audienceOf(res), res.TimeMS < watermarkMS
 	if setBack {
 		audience = everyone
 	}
