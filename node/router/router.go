@@ -193,6 +193,9 @@ func (r *Router) Call(ctx context.Context, shard Shard, procedure string, call l
 			r.heard(shard.ID, node, err, &search)
 		}
 		if err == nil {
+			if unknown != nil {
+				leader.MarkResent(res)
+			}
 			return nil
 		}
 		detail := api.DetailOf(err)

@@ -482,3 +482,30 @@ func TestServeForwarded_HidesUnforeseenErrors(t *testing.T) {
 		t.Errorf("answered %v", reply)
 	}
 }
+
+func TestCall_MarksARepeatThatMayBeItsOwn(t *testing.T) {
+	granted := func(repeat bool) turn {
+		return func(context.Context) (*edgereelv1.ForwardedReply, error) {
+			raw, err := proto.Marshal(&edgereelv1.GrantFreeRoundsResponse{Repeat: repeat})
+			return &edgereelv1.ForwardedReply{Response: raw}, err
+		}
+	}
+	for name, test := range map[string]struct {
+		turns []turn
+		want  bool
+	}{
+		"an old grant":                  {[]turn{granted(true)}, false},
+		"an attempt that never arrived": {[]turn{unreached, granted(true)}, false},
+		"an attempt that had no effect": {[]turn{silent, granted(false)}, false},
+		"a stalled attempt":             {[]turn{silent, granted(true)}, true},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			r := newRouter(t, &mesh{turns: test.turns}, &replica{leader: "b"})
+			call := leader.Call{Request: &edgereelv1.GrantFreeRoundsRequest{}}
+			res := &edgereelv1.GrantFreeRoundsResponse{}
+			if err := r.Call(t.Context(), r.Slots().Of(0), "GrantFreeRounds", call, res); err != nil || res.GetResent() != test.want {
+				t.Errorf("%s: got {%v}, %v", name, res, err)
+			}
+		})
+	}
+}

@@ -57,7 +57,10 @@ func (f *freeRoundsGrant) Run(ctx context.Context, std *streams) error {
 			Wallet: to.Wallet, Player: to.Player, Currency: f.Currency, GrantId: f.ID, Reason: f.Reason,
 			Games: f.Game, Rounds: f.Rounds, StakeMinor: f.Stake, ExpiresAtMs: expiresAtMS, MaxWinMinor: f.MaxWin,
 		})
-		return recipientReport{Player: to.Player, Wallet: res.GetWallet(), Rounds: f.Rounds, Repeat: res.GetRepeat()}, err
+		return recipientReport{
+			Player: to.Player, Wallet: res.GetWallet(), Rounds: f.Rounds,
+			Repeat: res.GetRepeat(), retried: hasRetried(o, res),
+		}, err
 	})
 }
 
@@ -84,7 +87,10 @@ func (f *freeRoundsCancel) Run(ctx context.Context, std *streams) error {
 		res, err := o.CancelFreeRounds(ctx, &edgereelv1.CancelFreeRoundsRequest{
 			Wallet: to.Wallet, Player: to.Player, Currency: f.Currency, GrantId: f.ID, Reason: f.Reason,
 		})
-		return recipientReport{Player: to.Player, Wallet: res.GetWallet(), Rounds: res.GetRoundsCancelled(), Repeat: res.GetRepeat()}, err
+		return recipientReport{
+			Player: to.Player, Wallet: res.GetWallet(), Rounds: res.GetRoundsCancelled(),
+			Repeat: res.GetRepeat(), retried: hasRetried(o, res),
+		}, err
 	})
 }
 

@@ -64,10 +64,7 @@ func (f *campaignFlags) run(ctx context.Context, std *streams, words progressWor
 	}
 	defer closeClient(c)
 	send := func(to recipientReport) (recipientReport, error) {
-		operator := c.Operator(file.OperatorToken)
-		done, err := call(operator, to)
-		done.retried = hasRetried(operator)
-		return done, err
+		return call(c.Operator(file.OperatorToken), to) // each recipient's retries are counted apart
 	}
 	report := &campaignReport{Schema: 1, GrantID: f.ID}
 	if f.Wallet != "" {
@@ -133,17 +130,23 @@ func concernsOnePlayer(err error) bool {
 	return false
 }
 
+// print totals the rounds of this run and earlier ones, because a resent request cannot tell which
+// of them took effect.
 func (r *campaignReport) print(out io.Writer, did string) error {
 	var rounds, wallets, repeats uint64
 	for _, to := range r.Recipients {
+		rounds += uint64(to.Rounds)
 		switch {
 		case to.Error != "":
 			fmt.Fprintf(out, "%s: %s\n", printable(to.Player), to.Error)
 		case to.Repeat && !to.retried:
 			repeats++
 		default:
-			rounds, wallets = rounds+uint64(to.Rounds), wallets+1
+			wallets++
 		}
+	}
+	if repeats > 0 {
+		did += " in all"
 	}
 	_, err := fmt.Fprintf(out, "%s: %d rounds %s (wallets: %d now, %d earlier, %d failed, %d not sent)\n",
 		printable(r.GrantID), rounds, did, wallets, repeats, r.Failed, r.NotSent)

@@ -51,3 +51,19 @@ func TestReadPlayerList_RefusesWhatWouldNameAnotherPlayer(t *testing.T) {
 		}
 	}
 }
+
+func TestCampaign_TotalHasEveryWalletOnce(t *testing.T) {
+	fresh := recipientReport{Rounds: 10}
+	resent := recipientReport{Rounds: 10, Repeat: true, retried: true}
+	old := recipientReport{Rounds: 10, Repeat: true}
+	for want, recipients := range map[string][]recipientReport{
+		"spring: 20 rounds granted (wallets: 2 now, 0 earlier":        {fresh, resent},
+		"spring: 30 rounds granted in all (wallets: 2 now, 1 earlier": {fresh, resent, old, {Error: "refused"}},
+	} {
+		var out strings.Builder
+		report := campaignReport{GrantID: "spring", Recipients: recipients}
+		if err := report.print(&out, "granted"); err != nil || !strings.Contains(out.String(), want) {
+			t.Errorf("got %q, %v, want %q", out.String(), err, want)
+		}
+	}
+}

@@ -154,7 +154,7 @@ func (c *cashFlags) book(ctx context.Context, std *streams, sum *sumFlags, send 
 	if c.JSON {
 		return printJSON(std.out, report)
 	}
-	retried, moved := hasRetried(operator), ""
+	retried, moved := hasRetried(operator, res), ""
 	var money func(int64) string
 	if sum == nil {
 		money = amountsOfWallet(ctx, operator, c.Wallet)
@@ -181,9 +181,11 @@ func (c *cashFlags) book(ctx context.Context, std *streams, sum *sumFlags, send 
 	return err
 }
 
-// hasRetried reports whether o has sent a request more than once. A response's repeat flag may
-// then refer to o's own first attempt, and does not show that the operation is old.
-func hasRetried(o *client.Operator) bool { return o.Stats().Attempts > o.Stats().Calls }
+// hasRetried reports whether o or a node has sent a request more than once. A response's repeat flag
+// may then refer to the request's own first attempt, and does not show that the operation is old.
+func hasRetried(o *client.Operator, res interface{ GetResent() bool }) bool {
+	return res.GetResent() || o.Stats().Attempts > o.Stats().Calls
+}
 
 func (c *cashFlags) report(res *edgereelv1.CashResponse) *cashReport {
 	report := &cashReport{

@@ -43,7 +43,8 @@ type cluster struct {
 	configs         map[string]config.Config
 	running         map[string]*nodes.Node
 	wallets         []string
-	// faults has the keys "silent ADDRESS", "closed ADDRESS", "cut FROM TO", "narrow FROM TO", "dns", "slow NODE" and "paused NODE".
+	// faults has the keys "silent ADDRESS", "closed ADDRESS", "cut FROM TO", "narrow FROM TO", "dns", "slow NODE",
+	// "stalled NODE" and "paused NODE".
 	faults sync.Map
 	// clockAhead is added to every node's clock, in nanoseconds.
 	clockAhead atomic.Int64
@@ -194,6 +195,9 @@ func (c *cluster) start(name string) error {
 			s.Commit = func(_ <-chan struct{}, commit func() error) error {
 				if c.has("slow", name) {
 					wait.For(c.t.Context(), 15*time.Second)
+				}
+				if c.has("stalled", name) {
+					wait.For(c.t.Context(), time.Second) // longer than a node's first attempt
 				}
 				if c.has("paused", name) {
 					wait.For(c.t.Context(), 7*time.Second) // longer than an attempt, and shorter than a call
