@@ -138,15 +138,21 @@ func TestBrands_CatalogueThroughAnEdge(t *testing.T) {
 		play("stake_limit", "buy", 100) // it costs 7,500
 		roundOpen := play("", "buy", 20)
 
-		// The game is withdrawn during the bought feature, which still finishes.
-		returns(t, "", set, &setBrand{Catalogue: &edgereelv1.Catalogue{}})
+		// The game is paused during the bought feature, which still finishes.
+		returns(t, "invalid", set, &setBrand{Catalogue: &edgereelv1.Catalogue{Bets: catalogue.GetBets()}})
+		paused := proto.CloneOf(catalogue)
+		paused.Games[0].Paused = true
+		if got := returns(t, "", set, &setBrand{Catalogue: paused}).GetBrand().GetCatalogue(); !proto.Equal(got, paused) {
+			t.Errorf("the paused catalogue is %v", got)
+		}
 		wantGames("comet-spins false buy")
 		for roundOpen {
 			roundOpen = play("", "", 0)
 		}
 		play("not_offered", "base", 20)
 		wantGames("")
-		returns(t, "", set, &setBrand{Catalogue: &edgereelv1.Catalogue{Games: catalogue.GetGames(), Bets: []*edgereelv1.Bets{{Currency: "EUR"}}}})
+		inEuros := &edgereelv1.Catalogue{Games: catalogue.GetGames(), Bets: []*edgereelv1.Bets{{Currency: "EUR"}}}
+		returns(t, "", set, &setBrand{Catalogue: inEuros, AllowRemoval: []string{"games/" + game + "/paused"}})
 		wantGames("")
 
 		// A catalogue cannot loosen the jurisdiction's rules.

@@ -3,11 +3,11 @@ package load
 import (
 	"context"
 	"fmt"
-	"strings"
 
 	"github.com/edgereel/edgereel/api/token"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/internal/devname"
+	"github.com/edgereel/edgereel/wallet"
 )
 
 // RefuseRealBrand returns an error unless the token's brand is in a sandbox or has the
@@ -21,8 +21,7 @@ func RefuseRealBrand(ctx context.Context, c *client.Client, operatorToken, advic
 	if err != nil {
 		return fmt.Errorf("check that the token's brand is for tests: %w", err)
 	}
-	// The brand of dev keeps its jurisdiction in a restored copy, which has another name.
-	if j := brand.GetJurisdiction(); !strings.EqualFold(j, "TEST") && j != "demo" {
+	if !wallet.IsTestJurisdiction(brand.GetJurisdiction()) {
 		return fmt.Errorf("test players get money that nobody paid, and %s is a real brand with the jurisdiction %s: create a brand for tests with `edgereel operator create NAME --jurisdiction TEST --reason tests`, and %s",
 			brand.GetOperator(), brand.GetJurisdiction(), advice)
 	}

@@ -57,6 +57,11 @@ func summary(req *edgereelv1.SetBrandRequest, unpinned []string) string {
 		parts = append(parts, "currency="+c.GetCurrency())
 	}
 	for _, g := range req.GetCatalogue().GetGames() {
+		if g.GetPaused() {
+			parts = append(parts, "paused="+g.GetGame())
+		}
+	}
+	for _, g := range req.GetCatalogue().GetGames() {
 		if g.GetVersion() != "" {
 			parts = append(parts, "pin="+g.GetGame()+"@"+g.GetVersion())
 		}
@@ -133,7 +138,7 @@ func assign[T any](field, value *T) {
 }
 
 // setRules replaces the jurisdiction profile. The label and the minimum cycle follow it,
-// unless the operator has a label or a longer cycle of its own.
+// unless the operator has a label or a longer cycle of its own. A brand for tests keeps its label.
 func setRules(o *wallet.Operator, req *edgereelv1.SetBrandRequest) (err error) {
 	profile := req.GetProfile()
 	switch name := req.GetProfileName(); {
@@ -153,7 +158,8 @@ func setRules(o *wallet.Operator, req *edgereelv1.SetBrandRequest) (err error) {
 	if o.MinCycleMS == old.MinCycleMS || o.MinCycleMS < rules.MinCycleMS {
 		o.MinCycleMS = rules.MinCycleMS
 	}
-	if o.Jurisdiction == old.Name && rules.Name != "" {
+	followsProfile := o.Jurisdiction == old.Name && !wallet.IsTestJurisdiction(o.Jurisdiction)
+	if followsProfile && rules.Name != "" {
 		o.Jurisdiction = rules.Name
 	}
 	o.Settings.Rules = rules

@@ -32,7 +32,14 @@ func foundLines() registry.Op {
 
 func change(t *testing.T, current *wallet.Operator, fields string) (*wallet.Operator, error) {
 	t.Helper()
-	state, res := registry.NewState().Apply(new(foundLines()))
+	return changeUnder(t, int(registry.SupportedRules()), current, fields)
+}
+
+func changeUnder(t *testing.T, rules int, current *wallet.Operator, fields string) (*wallet.Operator, error) {
+	t.Helper()
+	found := foundLines()
+	found.Version = rules
+	state, res := registry.NewState().Apply(&found)
 	req := &edgereelv1.SetBrandRequest{}
 	if err := protojson.Unmarshal([]byte("{"+fields+"}"), req); err != nil || res.Refusal != nil {
 		t.Fatal(err, res.Refusal)

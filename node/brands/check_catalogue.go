@@ -22,6 +22,10 @@ func (s *Store) checkCatalogue(o *wallet.Operator) error {
 		return err
 	}
 	for _, g := range c.Games {
+		// A paused game is checked when it resumes, so that a brand can pause one whose release was withdrawn.
+		if g.Paused && s.Registry.State().Game(g.Game) != nil {
+			continue
+		}
 		released, _ := s.Registry.State().Desired(g.Game)
 		build := cmp.Or(released.Live, released.Canary)
 		if build == nil {

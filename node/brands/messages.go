@@ -59,7 +59,9 @@ func (s *Store) Message(o *wallet.Operator) *edgereelv1.Brand {
 	}
 	m.Catalogue.Bets = betsMessages(o.Settings.Catalogue.Bets)
 	for _, g := range o.Settings.Catalogue.Games {
-		m.Catalogue.Games = append(m.Catalogue.Games, &edgereelv1.CatalogueGame{Game: g.Game, Version: g.Version, Modes: g.Modes, Bets: betsMessages(g.Bets)})
+		m.Catalogue.Games = append(m.Catalogue.Games, &edgereelv1.CatalogueGame{
+			Game: g.Game, Version: g.Version, Modes: g.Modes, Bets: betsMessages(g.Bets), Paused: g.Paused,
+		})
 	}
 	return m
 }
@@ -99,7 +101,10 @@ func catalogueOf(m *edgereelv1.Catalogue) *wallet.OperatorCatalogue {
 	}
 	c := &wallet.OperatorCatalogue{Bets: betsOf(m.GetBets())}
 	for _, g := range m.GetGames() {
-		c.Games = append(c.Games, wallet.OfferedGame{Game: g.GetGame(), Version: g.GetVersion(), Modes: g.GetModes(), Bets: betsOf(g.GetBets())})
+		c.Games = append(c.Games, wallet.OfferedGame{
+			Game: g.GetGame(), Version: g.GetVersion(), Modes: g.GetModes(), Bets: betsOf(g.GetBets()),
+			Paused: g.GetPaused(),
+		})
 	}
 	slices.SortFunc(c.Games, func(a, b wallet.OfferedGame) int { return cmp.Compare(a.Game, b.Game) })
 	return c

@@ -11,6 +11,10 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
+const removalHint = `Include what should stay. To stop a game and keep its settings, give it "paused: true". ` +
+	"To remove a limit or a pause, set it to 0, false or []. " +
+	"To remove a pin, a jackpot or a game with settings of its own, name it in --allow-removal (allow_removal in the API)."
+
 // checkRemovals refuses a change that ends a protection or a funded jackpot which the request does
 // not name. A profile, a catalogue and the pools are each replaced as a whole, so an omission could do that.
 func (s *Store) checkRemovals(current, next *wallet.Operator, req *edgereelv1.SetBrandRequest) error {
@@ -31,7 +35,7 @@ func (s *Store) checkRemovals(current, next *wallet.Operator, req *edgereelv1.Se
 	if len(unnamed) == 0 {
 		return nil
 	}
-	return api.RefuseWithHint("invalid", "Include what should stay. To remove a limit, set it to 0, false or []. To remove a pin or end a jackpot, name it in --allow-removal (allow_removal in the API).",
+	return api.RefuseWithHint("invalid", removalHint,
 		"the change omits these settings, and would remove them from operator %s: %s", current.Operator, strings.Join(unnamed, ","))
 }
 
@@ -47,7 +51,8 @@ func removedRules(prefix string, before, after protoreflect.Message) (names []st
 	return names
 }
 
-// removedFromCatalogue ignores the games and currencies that are no longer offered.
+// removedFromCatalogue ignores the currencies that are no longer offered, because adding one again
+// means writing its limits. A game that is left out counts if it could return with fewer restrictions.
 func removedFromCatalogue(before, after *wallet.OperatorCatalogue) (names []string) {
 	note := func(name string, had, has bool) {
 		if had && !has {
@@ -60,6 +65,8 @@ func removedFromCatalogue(before, after *wallet.OperatorCatalogue) (names []stri
 	}
 	for _, g := range after.Games {
 		old, prefix := oldGames[g.Game], "games/"+g.Game+"/"
+		delete(oldGames, g.Game)
+		note(prefix+"paused", old.Paused, g.Paused)
 		note(prefix+"version", old.Version != "", g.Version != "")
 		note(prefix+"modes", len(old.Modes) > 0, len(g.Modes) > 0)
 		oldBets, oldOwnBets, ownBets := byCurrency(before.Bets, old.Bets), byCurrency(old.Bets), byCurrency(g.Bets)
@@ -78,7 +85,19 @@ func removedFromCatalogue(before, after *wallet.OperatorCatalogue) (names []stri
 			note(entry+"max_round_cost_minor", oldBets[currency].MaxRoundCostMinor > 0, bets.MaxRoundCostMinor > 0)
 		}
 	}
+	for _, leftOut := range oldGames {
+		if hasOwnSettings(leftOut) {
+			names = append(names, "games/"+leftOut.Game)
+		}
+	}
+	if len(after.Games) == 0 {
+		note("bets", len(before.Bets) > 0, len(after.Bets) > 0)
+	}
 	return names
+}
+
+func hasOwnSettings(g wallet.OfferedGame) bool {
+	return g.Version != "" || len(g.Modes) > 0 || len(g.Bets) > 0
 }
 
 // byCurrency lets a later list replace the bets of an earlier one.

@@ -41,6 +41,8 @@ func TestChange_RemovesOnlyWhatItNames(t *testing.T) {
 		{`"1.0.0"`, `"1.0.0","bets":[{"currency":"EUR","levels_minor":[20]}]`, "games/lines/bets/EUR/max_round_cost_minor"},
 		{offer, `"catalogue":{` + game + `}`, "bets"},
 		{`"paused":true,`, "", "jackpots/gold/paused"},
+		{game, `"games":[]`, "games/lines"},
+		{offer, `"catalogue":{}`, "bets,games/lines"},
 	} {
 		fields := strings.Replace(all, test.old, test.new, 1)
 		_, err := change(t, current, fields+`,"allow_removal":["another"]`)
@@ -51,7 +53,7 @@ func TestChange_RemovesOnlyWhatItNames(t *testing.T) {
 			t.Errorf("%+v changed nothing", test)
 		}
 	}
-	for _, fields := range []string{`"profile_name":"none"`, `"remove_catalogue":true`, `"catalogue":{}`, `"jackpots":{}`, strings.Replace(all, ":50", ":60", 1)} {
+	for _, fields := range []string{`"profile_name":"none"`, `"remove_catalogue":true`, `"jackpots":{}`, strings.Replace(all, ":50", ":60", 1)} {
 		accepts(fields)
 	}
 }
@@ -71,6 +73,26 @@ func TestChange_KeepsTheBetsOfAGame(t *testing.T) {
 		}
 		if _, err := change(t, current, catalogue("")+`,"allow_removal":["games/lines/bets"]`); err != nil {
 			t.Errorf("with the general bets [%s], a removal returned %v", general, err)
+		}
+	}
+}
+
+func TestChange_LeavesOutOnlyAGameWithoutSettings(t *testing.T) {
+	for own, isRefused := range map[string]bool{
+		``:                   false,
+		`,"paused":true`:     false,
+		`,"version":"1.0.0"`: true,
+		`,"modes":["base"]`:  true,
+		`,"bets":[{"currency":"EUR","max_round_cost_minor":20}]`: true,
+	} {
+		current, err := change(t, nil, `"create":true,"jurisdiction":"MT","catalogue":{"games":[{"game":"lines"`+own+`}]}`)
+		if err != nil {
+			t.Fatal(err)
+		}
+		// "games: []" in a file allows the removal of "games", which must not cover each game's settings.
+		_, err = change(t, current, `"catalogue":{},"allow_removal":["games"]`)
+		if (err != nil) != isRefused {
+			t.Errorf("leaving out a game with %q returned %v", own, err)
 		}
 	}
 }

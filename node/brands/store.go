@@ -93,6 +93,32 @@ func (s *Store) anyCopyHas(ctx context.Context, operator string, has func(*walle
 
 // List returns all operators by name. Without a quorum, the list may be out of date.
 func (s *Store) List(ctx context.Context) []*wallet.Operator {
+	all := s.stored(ctx)
+	for _, o := range s.Configured {
+		all[o.ID] = cmp.Or(all[o.ID], configuredProfile(o))
+	}
+	return slices.SortedFunc(maps.Values(all), func(a, b *wallet.Operator) int { return cmp.Compare(a.Operator, b.Operator) })
+}
+
+// Get returns one operator, or an API error. It trusts node.yaml only if the shards lack the
+// operator, because an edited file must not make a real brand look like one for tests.
+func (s *Store) Get(ctx context.Context, operator string, readShards ShardReader) (*wallet.Operator, error) {
+	if profile := s.stored(ctx)[operator]; profile != nil {
+		return profile, nil
+	}
+	i := slices.IndexFunc(s.Configured, func(o config.Operator) bool { return o.ID == operator })
+	if i < 0 {
+		return nil, Unknown(operator)
+	}
+	inShards, err := readShards(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return cmp.Or(inShards, configuredProfile(s.Configured[i])), nil
+}
+
+// stored returns the profiles in the registry, and the others that this node's replicas have.
+func (s *Store) stored(ctx context.Context) map[string]*wallet.Operator {
 	s.Registry.CatchUp(ctx)
 	all := map[string]*wallet.Operator{}
 	if s.InShards != nil {
@@ -100,14 +126,20 @@ func (s *Store) List(ctx context.Context) []*wallet.Operator {
 			all[held.Operator] = shardsettings.MergeProfiles(all[held.Operator], &held)
 		}
 	}
-	for _, o := range s.Configured {
-		all[o.ID] = cmp.Or(all[o.ID], &wallet.Operator{Operator: o.ID, Jurisdiction: o.Jurisdiction, MinCycleMS: o.MinCycleMS, SecondApprover: o.SecondApprover})
-	}
 	for _, o := range s.Registry.State().Operators() {
 		all[o.Operator] = o
 	}
-	return slices.SortedFunc(maps.Values(all), func(a, b *wallet.Operator) int { return cmp.Compare(a.Operator, b.Operator) })
+	return all
 }
+
+func configuredProfile(o config.Operator) *wallet.Operator {
+	return &wallet.Operator{
+		Operator: o.ID, Jurisdiction: o.Jurisdiction, MinCycleMS: o.MinCycleMS, SecondApprover: o.SecondApprover,
+	}
+}
+
+// ShardReader returns the profile that the shards' leaders have, or nil.
+type ShardReader func(context.Context) (*wallet.Operator, error)
 
 // Change is an authorized request to create or change an operator.
 type Change struct {
@@ -117,8 +149,7 @@ type Change struct {
 	ByAdmin bool
 	// Holder names the caller in the audit log, and Actor in the ledger.
 	Holder, Actor string
-	// ReadShards returns the profile that the shards have, or nil.
-	ReadShards func(context.Context) (*wallet.Operator, error)
+	ReadShards    ShardReader
 }
 
 // Committed is the result of a change in the registry.
@@ -225,6 +256,9 @@ func (s *Store) next(current *wallet.Operator, c Change) (*wallet.Operator, erro
 	if err == nil {
 		err = s.setArea(next, req, current != nil)
 	}
+	if err == nil && current != nil {
+		err = CheckJurisdiction(current, next.Jurisdiction)
+	}
 	switch {
 	case err != nil:
 		return nil, invalid(err)
@@ -234,6 +268,9 @@ func (s *Store) next(current *wallet.Operator, c Change) (*wallet.Operator, erro
 		return nil, api.RefuseWithHint("invalid", "Change it with `edgereel operator set`, or choose another id.", "operator %s already exists", c.Operator)
 	case req.IfRevision != nil && req.GetIfRevision() != current.Revision():
 		return nil, api.RefuseWithHint("stale", "Read the operator again before you change it.", "operator %s is at revision %d", c.Operator, current.Revision())
+	}
+	if !s.Registry.State().CanStore(next) {
+		return nil, api.Refuse("not_activated", "a game can be paused only once the cluster's upgrade is activated")
 	}
 	next.Meta = wallet.Meta{Actor: c.Actor, Reason: req.GetReason()}
 	next.Settings.Revision++

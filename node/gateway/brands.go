@@ -40,7 +40,7 @@ func (b brandService) SetBrand(ctx context.Context, req *edgereelv1.SetBrandRequ
 	}
 	change := brands.Change{
 		Operator: operator, Request: req, ByAdmin: claims.HasRole(token.RoleAdmin), Holder: claims.Actor(), Actor: wallet.TokenActor(claims.Operator, claims.Subject),
-		ReadShards: func(ctx context.Context) (*wallet.Operator, error) { return b.readShards(ctx, operator) },
+		ReadShards: b.shardReader(operator),
 	}
 	if brands.ChangesLanguage(req) {
 		return b.cfg.Brands.CommitLanguage(ctx, change)
@@ -50,6 +50,10 @@ func (b brandService) SetBrand(ctx context.Context, req *edgereelv1.SetBrandRequ
 		return nil, err
 	}
 	return b.install(ctx, committed)
+}
+
+func (b brandService) shardReader(operator string) brands.ShardReader {
+	return func(ctx context.Context) (*wallet.Operator, error) { return b.readShards(ctx, operator) }
 }
 
 // readShards returns an operator's profile from the shards that respond, or nil if they do
@@ -123,17 +127,15 @@ func (b brandService) GetBrand(ctx context.Context, req *edgereelv1.GetBrandRequ
 	if !maySeeBrand(ctx, operator) {
 		return nil, notOwnBrand(own)
 	}
-	for _, profile := range b.cfg.Brands.List(ctx) {
-		if profile.Operator == operator {
-			res := &edgereelv1.GetBrandResponse{Brand: b.cfg.Brands.Message(profile)}
-			var err error
-			if req.GetLanguage() != "" {
-				res.LanguageJson, err = b.cfg.Brands.LanguageFile(operator, req.GetLanguage())
-			}
-			return res, err
-		}
+	profile, err := b.cfg.Brands.Get(ctx, operator, b.shardReader(operator))
+	if err != nil {
+		return nil, err
 	}
-	return nil, brands.Unknown(operator)
+	res := &edgereelv1.GetBrandResponse{Brand: b.cfg.Brands.Message(profile)}
+	if req.GetLanguage() != "" {
+		res.LanguageJson, err = b.cfg.Brands.LanguageFile(operator, req.GetLanguage())
+	}
+	return res, err
 }
 
 func (b brandService) ListBrands(ctx context.Context, _ *edgereelv1.ListBrandsRequest) (*edgereelv1.ListBrandsResponse, error) {

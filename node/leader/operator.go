@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/node/brands"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -249,6 +250,9 @@ func (s *Service) setOperator(ctx context.Context, call *Call, req *edgereelv1.S
 	}, func() (wallet.Op, error) {
 		profile.Meta = meta(call, req.GetReason())
 		if req.Jurisdiction != nil {
+			if err := brands.CheckJurisdiction(&profile, req.GetJurisdiction()); err != nil {
+				return nil, refuse(wallet.CodeInvalid, "%v", err)
+			}
 			profile.Jurisdiction = req.GetJurisdiction()
 		}
 		if req.MinCycleMs != nil {

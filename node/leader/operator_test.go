@@ -62,3 +62,14 @@ func TestClaim(t *testing.T) {
 	b.apply(t, &wallet.Claim{Operator: oneshard.Operator, Currency: "EUR", Wallet: old, Lookup: lookup, Identity: []byte("i"), WrappedKey: []byte("k")})
 	wants(" old", two, old.String())
 }
+
+// This call changes a shard directly while the registry is out of reach.
+func TestSetOperator_ABrandForTestsNeverBecomesReal(t *testing.T) {
+	b := newBench(t, oneshard.Operator, nil)
+	for jurisdiction, isRefused := range map[string]bool{"MT": true, "": true, "TEST": false} {
+		req := &edgereelv1.SetOperatorRequest{Operator: oneshard.Operator, Jurisdiction: &jurisdiction}
+		if _, err := serve[*edgereelv1.SetOperatorResponse](b, req, ""); (err != nil) != isRefused {
+			t.Errorf("the jurisdiction %q returned %v", jurisdiction, err)
+		}
+	}
+}

@@ -114,6 +114,6 @@ func TestLong_GameDay(t *testing.T) {
 	succeeds(t, start(heal))
 	wantOutput(t, succeeds(t, watching), `black_hole +eu-west-1 `, `\npass\. `, "!other players")
 
-	usedBrand := "edgereel-chaos token --keys prod/keys/tokens.json >acme.token; edgereel-chaos live watch.yaml --token acme.token"
-	wantOutput(t, succeeds(t, start(usedBrand)), "Cluster: prod", "Warning: the brand acme has other players", "Nothing was done")
+	usedBrand := "edgereel-chaos token --keys prod/keys/tokens.json >trial.token; edgereel-chaos live watch.yaml --token trial.token"
+	wantOutput(t, succeeds(t, start(usedBrand)), "Cluster: prod", "Warning: the brand trial has other players", "Nothing was done")
 }

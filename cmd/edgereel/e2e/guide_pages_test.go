@@ -43,7 +43,7 @@ func withDisaster(t *testing.T, steps []block) []block {
 		t.Errorf("%s takes %d commands up to the first round, want at most 8", runbook, commands)
 	}
 	return slices.Concat([]block{
-		{script: "edgereel cluster issue-token acme --role operator --login --cluster prod/cluster.json | edgereel cluster login - --name casino\n" +
+		{script: "edgereel cluster issue-token trial --role operator --login --cluster prod/cluster.json | edgereel cluster login - --name casino\n" +
 			"edgereel play --cluster casino --game harbor-lines --rounds 10\n" +
 			balance + " > balance.txt\n" +
 			"edgereel backup now --cluster prod/cluster.json\n"},
@@ -79,6 +79,7 @@ edgereel node --config prod-3/nodes/ap-south-1/node.yaml
 `},
 	}
 	for _, b := range examples {
+		b.script = strings.ReplaceAll(b.script, "--operator acme", "--operator trial") // the brand that has played
 		b.script = "ROUND=$(cat round.txt)\nWALLET=$(cut -d- -f1 round.txt)\n" + b.script
 		blocks = append(blocks, b)
 	}
@@ -118,7 +119,9 @@ func guideBlocks(t *testing.T) map[string][]block {
 	all["operate/disasters.md"] = slices.DeleteFunc(all["operate/disasters.md"], func(b block) bool { return slices.Contains(ownTest, b) })
 	plan, _, _ := strings.Cut(all["operate/install.md"][0].script, "edgereel cluster init")
 	all["operate/backup.md"] = slices.Insert(all["operate/backup.md"], 0, block{script: plan})
-	continued := map[string][]block{"operate/install.md": {firstPlayers}}
+	createBrand, _, _ := strings.Cut(all["casino/guide.md"][0].script, "\n") // "Go live" repeats it
+	goLive := block{script: createBrand + " --cluster prod/cluster.json\n"}
+	continued := map[string][]block{"operate/install.md": {firstPlayers, goLive}}
 	for first, parts := range continuations {
 		for _, part := range parts {
 			page, title, _ := strings.Cut(part, "#")

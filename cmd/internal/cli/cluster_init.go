@@ -61,7 +61,7 @@ A plan looks like this:
 
   cluster: prod
   operators:
-    - {id: acme, jurisdiction: TEST}
+    - {id: trial, jurisdiction: TEST}
   nodes:
     - {node: eu-west-1, region: eu-west, address: "10.0.1.10:7443"}
     - {node: us-east-1, region: us-east, address: "10.0.2.10:7443"}

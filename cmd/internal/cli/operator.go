@@ -80,7 +80,8 @@ usage.`
 func (*operatorSet) Help() string {
 	return `Changes only the settings that you pass, without a restart. The profile, jurisdiction,
 minimum cycle, second approver, currencies and the --resume flags need the admin role. An
-operator may change its own other settings.
+operator may change its own other settings. A brand with the jurisdiction TEST can never
+become a real one, nor the reverse.
 
 Pass --resume-outbox only after the old cluster has stopped for good, because both would
 otherwise take bets; see docs/casino/seamless-wallet.md. Before --resume-jackpots, correct
@@ -160,7 +161,8 @@ type operatorCreate struct {
 func (*operatorCreate) Help() string {
 	return `Needs the admin role, and a jurisdiction or a profile. The operator can open wallets as
 soon as you issue its token with edgereel cluster issue-token. It offers every game until it
-has a catalogue. An operator cannot be deleted.
+has a catalogue. An operator cannot be deleted. One with the jurisdiction TEST can never become
+a real brand, so do not give it a real brand's id.
 
 A seamless operator also needs an entry in seamless_wallets in each voter's node.yaml; see
 docs/casino/seamless-wallet.md.

@@ -77,12 +77,14 @@ games and 100 bet levels per currency. Amounts are in minor units:
       modes: [base]
 
 Add "version: 1.2.0" to a game to keep it on that release when another goes live.
+Add "paused: true" to stop its new rounds and keep its settings, and "paused: false" to resume.
 
 The key "jackpots" replaces all pools; see docs/casino/promotions.md. A file without it keeps
 them, and a file with only that key keeps the games and bets.
 
-A file is refused if it omits a limit, a pin or a funded jackpot tier that is in force. To
-remove a limit, set it to 0 or []. To remove a pin or end a tier, name it in --allow-removal.
+A file is refused if it omits a limit, a pause, a pin, a funded jackpot tier, or a game that
+has its own version, modes or bets. To remove a limit, set it to 0 or []. To remove a pin, a
+tier or such a game, name it in --allow-removal.
 
 ` + brandExitCodes + `
 

@@ -108,6 +108,20 @@ func (o *operatorShow) Run(ctx context.Context, std *streams) error {
 	return printBrand(std.out, brand)
 }
 
+// describeCatalogue counts a catalogue's games, and names the paused ones.
+func describeCatalogue(c *edgereelv1.Catalogue) string {
+	var paused []string
+	for _, g := range c.GetGames() {
+		if g.GetPaused() {
+			paused = append(paused, g.GetGame())
+		}
+	}
+	if len(paused) == 0 {
+		return fmt.Sprint(len(c.GetGames()))
+	}
+	return fmt.Sprintf("%d (paused: %s)", len(c.GetGames()), strings.Join(paused, ", "))
+}
+
 func printBrand(out io.Writer, b *edgereelv1.Brand) error {
 	interval := func(ms int64, unset string) string {
 		if ms == 0 {
@@ -117,7 +131,7 @@ func printBrand(out io.Writer, b *edgereelv1.Brand) error {
 	}
 	games := "all (no catalogue)"
 	if b.GetHasCatalogue() {
-		games = fmt.Sprint(len(b.GetCatalogue().GetGames()))
+		games = describeCatalogue(b.GetCatalogue())
 	}
 	for _, row := range [][2]any{
 		{"operator", b.GetOperator()},

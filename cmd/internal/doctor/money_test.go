@@ -32,10 +32,14 @@ func TestPlay_RefusesARealBrand(t *testing.T) {
 	tier.CI(t)
 	loopback.Simulate(t, func(t *testing.T) {
 		c := startCluster(t, threeRegions)
-		c.want(0, "Cluster: prod ("+c.file+")\n", "operator set acme --jurisdiction MT --reason licence")
-		c.want(1, "not_applied: test players get money that nobody paid, and acme is a real brand", "play --game harbor-lines --rounds 2")
-		c.want(1, "has no wallet", "player sign-out load-1")
-		c.want(0, "", "operator set acme --jurisdiction TEST --reason tests")
+		c.want(1, "can never become a real brand", "operator set acme --jurisdiction MT --reason licence")
+		c.want(1, "create the real brand under another id", "operator create acme --jurisdiction MT --reason licence")
 		c.want(0, "Deposited 2.00 EUR", "play --game harbor-lines --rounds 2")
+
+		c.want(0, "Cluster: prod ("+c.file+")\n", "operator create nova --jurisdiction MT --reason licence")
+		c.want(1, "is a real brand and can never get", "operator set nova --jurisdiction TEST --reason tests")
+		c.want(0, "", "cluster issue-token nova --role operator --into "+c.file)
+		c.want(1, "not_applied: test players get money that nobody paid, and nova is a real brand", "play --game harbor-lines --rounds 2")
+		c.want(1, "has no wallet", "player sign-out load-1")
 	})
 }

@@ -23,6 +23,7 @@ type Catalogue struct {
 // Game is one game of a catalogue.
 type Game struct {
 	Game    string   `json:"game" yaml:"game"`
+	Paused  bool     `json:"paused,omitempty" yaml:"paused,omitempty"`   // true if the game starts no rounds
 	Version string   `json:"version,omitempty" yaml:"version,omitempty"` // the pinned release, if any
 	Modes   []string `json:"modes" yaml:"modes,omitempty,flow"`          // empty if every mode is offered
 	Bets    []Bets   `json:"bets" yaml:"bets,omitempty"`                 // they replace the catalogue's bets in the same currency
@@ -65,7 +66,9 @@ func (c *Catalogue) message() *edgereelv1.Catalogue {
 	return &edgereelv1.Catalogue{
 		Bets: convert(c.Bets, Bets.message),
 		Games: convert(c.Games, func(g Game) *edgereelv1.CatalogueGame {
-			return &edgereelv1.CatalogueGame{Game: g.Game, Version: g.Version, Modes: g.Modes, Bets: convert(g.Bets, Bets.message)}
+			return &edgereelv1.CatalogueGame{
+				Game: g.Game, Paused: g.Paused, Version: g.Version, Modes: g.Modes, Bets: convert(g.Bets, Bets.message),
+			}
 		}),
 	}
 }
@@ -82,7 +85,10 @@ func CatalogueOf(m *edgereelv1.Catalogue, pools ...*edgereelv1.JackpotPool) *Cat
 	return &Catalogue{
 		Schema: schema, Bets: convert(m.GetBets(), betsOf), Jackpots: convert(pools, poolOf),
 		Games: convert(m.GetGames(), func(g *edgereelv1.CatalogueGame) Game {
-			return Game{Game: g.GetGame(), Version: g.GetVersion(), Modes: append([]string{}, g.GetModes()...), Bets: convert(g.GetBets(), betsOf)}
+			return Game{
+				Game: g.GetGame(), Paused: g.GetPaused(), Version: g.GetVersion(),
+				Modes: append([]string{}, g.GetModes()...), Bets: convert(g.GetBets(), betsOf),
+			}
 		}),
 	}
 }
