@@ -1,6 +1,7 @@
 package wallet_test
 
 import (
+	"bytes"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -39,5 +40,26 @@ func TestStops_KeepTheReasonOfAHalt(t *testing.T) {
 	want()
 	if kept := w.s.HaltOf("lines"); kept != (wallet.Meta{}) {
 		t.Errorf("a resumed game keeps %+v", kept)
+	}
+}
+
+func TestGolden_V13(t *testing.T) {
+	goldenOps(t, "v13", samplesPausedGames())
+	halt := catalogue("lines", gameDigest)
+	halt.Enabled = false
+	halt.Meta = wallet.Meta{Actor: "token:ben", Reason: "pays twice"}
+	w := newWorld(t)
+	w.must(&wallet.Activate{Version: 13})
+	w.must(release("lines", 1, gameDigest), halt)
+	stored := golden(t, "v13", "snapshot", w.s.Snapshot())
+	s, err := wallet.Restore(stored)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := s.HaltOf("lines"); got != halt.Meta {
+		t.Errorf("the stored halt is %+v", got)
+	}
+	if !bytes.Equal(s.Snapshot(), stored) || !bytes.Equal(w.s.Snapshot(), stored) {
+		t.Error("the snapshot's encoding has changed")
 	}
 }
