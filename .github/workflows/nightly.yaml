@@ -17,7 +17,7 @@ jobs:
     outputs:
       names: ${{ steps.list.outputs.names }}
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - id: list
@@ -38,7 +38,7 @@ jobs:
       image: golang:1.27.5-bookworm # tools/simdet patches this version of Go
       options: --privileged --init --shm-size 8g # see ci.yaml
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0
           persist-credentials: false
@@ -55,7 +55,7 @@ jobs:
     timeout-minutes: 15
     container: golang:1.27-bookworm
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - run: go tool -modfile=tools/go.mod govulncheck ./...

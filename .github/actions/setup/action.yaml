@@ -8,13 +8,13 @@ runs:
         git config --global --add safe.directory "$GITHUB_WORKSPACE"
         apt-get -qq update
         apt-get -qq install --yes bzip2 procps python3 zstd
-    - uses: actions/setup-node@v4
+    - uses: actions/setup-node@v7
       with:
         node-version: 26
-    - uses: mamba-org/setup-micromamba@v2
+    - uses: mamba-org/setup-micromamba@v3
       with:
         init-shell: none
-    - uses: actions/cache@v4
+    - uses: actions/cache@v6
       with:
         path: |
           /go/pkg/mod
