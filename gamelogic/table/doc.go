@@ -4,9 +4,9 @@
 //
 // A row is selected by the host's certified draws, with a probability of exactly its
 // weight divided by the total. A game is a single self-contained file, identified by
-// its digest, and importing the same content always produces the same file. A table
-// game implements gamelogic.Game, so rounds, the ledger and replay work as they do for
-// modules.
+// its digest. One release of Edgereel always imports the same content as the same file,
+// but another may compress it differently. A table game implements gamelogic.Game, so
+// rounds, the ledger and replay work as they do for modules.
 //
 // If a presentation is too large for one step, it is shown in parts. The first step
 // draws the row, later steps use the action "next" and make no draws, and the last

@@ -34,7 +34,8 @@ type writer struct {
 // newWriter starts a file with a blank header. The caller must later overwrite it with
 // the header that finish returns.
 func newWriter(out io.Writer) (*writer, error) {
-	// Use one goroutine and a fixed level so that the output is deterministic.
+	// Use one goroutine and a fixed level so that the output is deterministic. A new version of the
+	// compressor may still change it.
 	zip, err := zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithEncoderLevel(zstd.SpeedBetterCompression))
 	if err != nil {
 		return nil, fmt.Errorf("start compression: %w", err)

@@ -64,8 +64,9 @@ func (*ImportTable) Help() string {
 	return `Converts the output of Stake Engine's math-sdk (index.json, lookup tables with
 64-bit weights, and compressed books) into one table file. Every book is checked
 against its row. The table can be played, checked, pushed and released like a
-module. It is identified by its digest, and the same content always produces the
-same file.
+module. It is identified by its digest, and the same content produces the same file
+with the same release of Edgereel. Keep the file, because a later release may compress
+it differently.
 
 A book that is too large for one step becomes a round of several steps. A PAR
 sheet, computed from the weights, is written next to the table. It keeps the design
