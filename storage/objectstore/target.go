@@ -15,7 +15,8 @@ type Target struct {
 	// must already exist.
 	URL string `json:"url,omitempty" koanf:"url" yaml:"url,omitempty"`
 	// Endpoint is the address of the S3 server, such as `https://s3.example.com:9000`.
-	// The default is Amazon S3.
+	// The default is Amazon S3, at the ordinary name of the bucket's region. For IPv6, give
+	// its dual-stack name, such as `https://s3.dualstack.eu-west-1.amazonaws.com`.
 	Endpoint string `json:"endpoint,omitempty" koanf:"endpoint" yaml:"endpoint,omitempty"`
 	// Region is the bucket's region. By default the server is asked for it.
 	Region string `json:"region,omitempty" koanf:"region" yaml:"region,omitempty"`

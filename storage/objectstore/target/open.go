@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"fmt"
 	"net/url"
+	"strings"
 	"time"
 
 	"github.com/minio/minio-go/v7"
@@ -73,6 +74,8 @@ func openS3(cfg objectstore.Target, stall time.Duration) (*s3, error) {
 	if err != nil {
 		return nil, err
 	}
+	// The library prefers Amazon's dual-stack names, which a private network may not be able to reach.
+	client.SetS3EnableDualstack(strings.Contains(endpoint.Host, ".dualstack."))
 	bucket, prefix, _ := cfg.S3()
 	if prefix != "" {
 		prefix += "/"

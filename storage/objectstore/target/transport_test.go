@@ -1,7 +1,10 @@
 package target
 
 import (
+	"context"
+	"errors"
 	"io"
+	"net"
 	"net/http"
 	"strings"
 	"testing"
@@ -9,6 +12,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/internal/stall"
+	"github.com/edgereel/edgereel/storage/objectstore"
 )
 
 // slowEcho returns each request's body with a status, at one byte a second in both directions.
@@ -40,4 +44,30 @@ func TestProgressTransport_CountsDataButNotErrors(t *testing.T) {
 			cancel()
 		}
 	})
+}
+
+func TestOpenS3_CallsTheConfiguredHost(t *testing.T) {
+	t.Setenv("AWS_ACCESS_KEY_ID", "key")
+	t.Setenv("AWS_SECRET_ACCESS_KEY", "secret")
+	for endpoint, want := range map[string]string{
+		"":                                   "backups.s3.eu-west-1.amazonaws.com:443",
+		"https://s3.eu-west-1.amazonaws.com": "backups.s3.eu-west-1.amazonaws.com:443",
+		"https://s3.dualstack.eu-west-1.amazonaws.com": "backups.s3.dualstack.eu-west-1.amazonaws.com:443",
+		"https://s3.example:9000":                      "s3.example:9000",
+	} {
+		store, err := openS3(objectstore.Target{URL: "s3://backups", Endpoint: endpoint, Region: "eu-west-1"}, time.Minute)
+		must(t, err)
+		ctx, cancel := context.WithCancelCause(t.Context())
+		store.transport.Proxy = nil
+		// This dialer only notes the address. It resolves no name and opens no connection.
+		store.transport.DialContext = func(_ context.Context, _, address string) (net.Conn, error) {
+			cancel(errors.New(address))
+			return nil, context.Canceled
+		}
+		_, err = store.Get(ctx, "object")
+		cancel(err)
+		if got := context.Cause(ctx).Error(); got != want {
+			t.Errorf("%q: called %s, want %s", endpoint, got, want)
+		}
+	}
 }
