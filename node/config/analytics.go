@@ -1,11 +1,13 @@
 package config
 
-import "net/url"
+import (
+	"net/url"
+)
 
 // Analytics tells a voter where to send report calls.
 type Analytics struct {
-	// URL is the address of `edgereel analytics run`. Use https, unless the network is
-	// private. If it is empty, the node serves no reports.
+	// URL is the address of `edgereel analytics run`. It must use https, unless its
+	// host is a loopback address. Otherwise, or if it is empty, the node serves no reports.
 	URL string `koanf:"url" yaml:"url,omitempty"`
 	// SecretFile is the path of the secret that the node shares with the service. The
 	// node reads it for each report, and starts without it.
@@ -19,6 +21,17 @@ func (a Analytics) Inherited() Analytics {
 		a.SecretFile = "report.secret"
 	}
 	return a
+}
+
+// CheckEncrypted returns an error if the secret would travel to another host in clear text. It is
+// not part of Validate, because reports must not keep a node from starting or from being restored.
+func (a Analytics) CheckEncrypted() error {
+	u, err := url.Parse(a.URL)
+	if a.URL == "" || err == nil && isEncryptedOrLocal(u) {
+		return nil
+	}
+	return problem("analytics.url", "must start with https://, unless the host is a loopback address, "+
+		"because every call carries the report secret")
 }
 
 func (a Analytics) validate(v *checks) {

@@ -66,11 +66,17 @@ func CheckWalletURL(text string) error {
 	if err != nil || u.Hostname() == "" || u.User != nil || strings.ContainsAny(text, "?#") {
 		return errors.New("must be a URL such as https://wallet.casino.example/pam, without a password or a query")
 	}
-	address, err := netip.ParseAddr(u.Hostname())
-	if local := u.Hostname() == "localhost" || err == nil && address.IsLoopback(); u.Scheme != "https" && (u.Scheme != "http" || !local) {
+	if !isEncryptedOrLocal(u) {
 		return errors.New("must start with https://, unless the host is a loopback address")
 	}
 	return nil
+}
+
+// isEncryptedOrLocal reports whether a secret may be sent to u.
+func isEncryptedOrLocal(u *url.URL) bool {
+	address, _ := netip.ParseAddr(u.Hostname()) // a name is no loopback address
+	isLocal := u.Hostname() == "localhost" || address.IsLoopback()
+	return u.Scheme == "https" || u.Scheme == "http" && isLocal
 }
 
 func validateSeamlessWallets(v *checks, list []SeamlessWallet) {

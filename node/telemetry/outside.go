@@ -25,7 +25,7 @@ type outsideMetrics struct {
 
 // create initializes the metrics and returns them for registration.
 func (o *outsideMetrics) create() []prometheus.Collector {
-	o.failing = gauge("outside_failing", "1 if the node's last use of the `log`, `traces`, a `scraper`, `analytics` or `systemd` failed, or is taking more than 2 s.", "what")
+	o.failing = gauge("outside_failing", "1 if the node's last use of the `log`, `traces`, a `scraper`, `analytics` or `systemd` failed, or is taking more than 2 s. `cleartext` means that it refuses an `analytics.url` without TLS.", "what")
 	o.files = gauge("file_unusable", "1 if a file that node.yaml names, or node.yaml itself, `hangs` or is `invalid`; otherwise absent. The node checks every 10 s.", "setting", "cause", "stops_start")
 	o.droppedLines = counter("log_dropped_lines_total", "Log lines that were lost, because standard output was blocked or failed.")
 	o.droppedLines.WithLabelValues()

@@ -55,13 +55,16 @@ func (k kube) testAnalytics(t *testing.T) {
 			relaying = append(relaying, pod.name(), having(pod.container().list("env"), "name", "EDGEREEL_ANALYTICS_URL")[0].text("value"))
 		}
 	}
-	if got := strings.Join(relaying, " "); got != "edgereel-voter-a-0 http://edgereel-analytics:9480" {
+	if got := strings.Join(relaying, " "); got != "edgereel-voter-a-0 https://edgereel-analytics:9480" {
 		t.Errorf("the nodes with the report secret: %q", got)
 	}
 	for setting, want := range map[string]string{
 		"analytics.secret=reports":                          "must differ",
 		"analytics.secret=":                                 "analytics.url",
 		"analytics.secret=,analytics.url=https://r.example": "{port: 443, protocol: TCP}",
+		"analytics.secret=,analytics.url=http://r.example":  "must begin with https://",
+		"analytics.config.tls=null":                         "need analytics.config.tls",
+		"analytics.replicas=2":                              "/etc/ssl/certs:/etc/edgereel-reports",
 		"analytics.config.database=":                        "needs PostgreSQL",
 		"analytics.config.parquet.url=lake":                 "keep no files",
 	} {

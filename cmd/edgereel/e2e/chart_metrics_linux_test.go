@@ -20,7 +20,8 @@ func TestChartMetrics(t *testing.T) {
 	if _, err := exec.LookPath("promtool"); err != nil {
 		lacking(t, "there is no promtool: run deploy/prometheus/install.sh")
 	}
-	all := manifests(t, k.run(t, helmOfPlan+"--set metrics.scrapeConfig=true,metrics.podMonitor=true,metrics.podMonitorLabels.release=mine,analytics.secret=a,analytics.reportSecret=r"))
+	all := manifests(t, k.run(t, helmOfPlan+"--set metrics.scrapeConfig=true,metrics.podMonitor=true,metrics.podMonitorLabels.release=mine,analytics.secret=a,analytics.reportSecret=r,"+
+		"analytics.config.tls.cert_file=reports.pem,analytics.config.tls.key_file=reports.key"))
 	job := manifests(t, fmt.Sprint(having(all, "metadata.name", "edgereel-scrape")[0].part("data")["scrape.yaml"]))[0].list("scrape_configs")[0]
 
 	monitor := having(all, "kind", "PodMonitor")[0]

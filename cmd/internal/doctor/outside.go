@@ -1,6 +1,8 @@
 package doctor
 
-import "fmt"
+import (
+	"fmt"
+)
 
 // outside reports what a node cannot use outside the cluster. None of it stops play.
 func (c *cluster) outside() {
@@ -10,6 +12,7 @@ func (c *cluster) outside() {
 		"traces":    {"traces", "the trace collector does not take them", "check the collector that the node logged at its start; play is not affected"},
 		"scraper":   {"metrics", "a scraper did not read its last response", "check Prometheus and its route to addresses.admin; play is not affected"},
 		"analytics": {"reports", "the analytics service did not respond to its last call", "run `edgereel analytics status`, check analytics.url, and request a report again; play is not affected"},
+		"cleartext": {"reports", "it serves none, because analytics.url would send the secret to another host over plain HTTP", "set tls in analytics.yaml, change the URL to https, and restart the node; play is not affected"},
 		"systemd":   {"supervisor", "systemd does not take its notifications, so it cannot see that the node is ready or alive", "check systemd on its host; play is not affected"},
 	}
 	for _, n := range c.nodes {

@@ -92,9 +92,10 @@ analytics:
   env: []
   # NetworkPolicy `egress` rules for the sinks. DNS and the plan's ports are always allowed.
   egress: []
-  # A Secret with report.secret, which the voters and the service share. It enables reports.
+  # A Secret with report.secret, which the voters and the service share. It enables reports,
+  # which also need config.tls or url. Voters trust any certificate that this Secret has.
   reportSecret: ""
-  # Where this region's voters find the service. The default is this release's Service.
+  # Where this region's voters find the service, over HTTPS. The default is this release's Service.
   url: ""
   # NetworkPolicy `from` entries for the report port, besides this release's voters.
   reportsFrom: []

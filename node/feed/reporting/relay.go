@@ -57,7 +57,9 @@ type Relay struct {
 	}
 	Uses func(what string) (done func(error))
 
-	cfg        config.Analytics
+	cfg config.Analytics
+	// cleartext is set if the URL would expose the secret.
+	cleartext  bool
 	transport  *http.Transport
 	service    edgereelv1connect.ReportServiceClient
 	logFailure rate.Sometimes
@@ -75,6 +77,11 @@ func (r *Relay) Open(cfg config.Analytics) {
 	}
 	if r.Uses == nil {
 		r.Uses = func(string) func(error) { return func(error) {} }
+	}
+	if err := cfg.CheckEncrypted(); err != nil {
+		r.cleartext = true
+		r.Log.Error("this node serves no reports", "error", err)
+		r.Uses("cleartext")(err)
 	}
 	// With HTTP/2, maxConnections would not limit the calls, and they would all share a dead
 	// connection, because a timeout does not close it.
@@ -157,6 +164,11 @@ type filteredRequest interface {
 func relay[Request, Response any](ctx context.Context, r *Relay, call func(context.Context, *Request) (*Response, error), req *Request) (*Response, error) {
 	if r.cfg.URL == "" {
 		return nil, api.Refuse("reports_not_configured", "this node knows no analytics service")
+	}
+	if r.cleartext {
+		return nil, api.RefuseWithHint("reports_not_configured",
+			"An administrator should set tls in analytics.yaml, and an https URL as analytics.url on every voter.",
+			"this node does not send the report secret to another host over plain HTTP")
 	}
 	secret, err := stall.OnFile(ctx, r.cfg.SecretFile, func() (string, error) { return reportscope.ReadSecret(r.cfg.SecretFile) })
 	if err != nil {

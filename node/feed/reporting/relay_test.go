@@ -2,12 +2,15 @@ package reporting
 
 import (
 	"context"
+	"errors"
 	"log/slog"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"connectrpc.com/connect/v2"
@@ -61,4 +64,35 @@ func TestRelay_OverHTTPSWithAChangingSecret(t *testing.T) {
 		want(trusting, step.code)
 	}
 	want(withoutCA, "reports_unavailable")
+}
+
+// countingDialer connects to nothing.
+type countingDialer struct{ dials atomic.Int32 }
+
+func (d *countingDialer) DialContext(context.Context, string, string) (net.Conn, error) {
+	d.dials.Add(1)
+	return nil, errors.New("there is no network")
+}
+
+func TestRelay_SendsTheSecretInClearOnlyToItsOwnHost(t *testing.T) {
+	secretFile := filepath.Join(t.TempDir(), "report.secret")
+	if err := os.WriteFile(secretFile, []byte(testSecret), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for url, sends := range map[string]bool{
+		"https://analytics.example": true, "http://127.0.0.1:9480": true, "http://[::1]:9480": true, "http://localhost:9480": true,
+		"http://analytics.example": false, "HTTP://192.0.2.5:9480": false, "http://localhost.example": false,
+	} {
+		dialer := new(countingDialer)
+		failing := map[string]bool{}
+		r := &Relay{Log: slog.New(slog.DiscardHandler), Dialer: dialer}
+		r.Uses = func(what string) func(error) { return func(err error) { failing[what] = err != nil } }
+		r.Open(config.Analytics{URL: url, SecretFile: secretFile})
+		_, err := r.GetRevenue(t.Context(), &edgereelv1.GetRevenueRequest{})
+		refused := api.DetailOf(err).GetCode() == "reports_not_configured"
+		dialled := dialer.dials.Load() > 0
+		if dialled != sends || refused == sends || failing["cleartext"] == sends {
+			t.Errorf("%s: dialled is %t, the metric has %v, and the error is %v", url, dialled, failing, err)
+		}
+	}
 }

@@ -48,6 +48,10 @@ containers:
       {{- with .reports }}
       - {name: EDGEREEL_ANALYTICS_URL, value: {{ quote .url }}}
       - {name: EDGEREEL_ANALYTICS_SECRET_FILE, value: /etc/edgereel-reports/report.secret}
+      {{- /* The Secret may have the service's certificate. The system's CAs come from a file, and stay. */}}
+      {{- if not (contains "SSL_CERT_DIR" (toJson $.values.env)) }}
+      - {name: SSL_CERT_DIR, value: "/etc/ssl/certs:/etc/edgereel-reports"}
+      {{- end }}
       {{- end }}
       {{- range .values.env }}
       {{- if has .name (list "POD_NAME" "EDGEREEL_DATA" "EDGEREEL_ADDRESSES_PUBLIC" "EDGEREEL_ADDRESSES_ADMIN") }}

@@ -16,8 +16,14 @@ Secret. The result is empty if reports are off.
   {{- if eq $values.reportSecret (toString $values.secret) -}}
     {{- fail "analytics.secret must differ from analytics.reportSecret, which the voters can read" -}}
   {{- end -}}
-  {{- $url := $values.url | default (printf "%s://%s-analytics:9480" (ternary "http" "https" (empty ($values.config).tls)) .Release.Name) -}}
+  {{- if not (or $values.url ($values.config).tls) -}}
+    {{- fail "reports need analytics.config.tls, because voters send their secret only over HTTPS; see docs/reference/analytics.md#kubernetes" -}}
+  {{- end -}}
+  {{- $url := $values.url | default (printf "https://%s-analytics:9480" .Release.Name) -}}
   {{- $parts := urlParse $url -}}
+  {{- if and (ne $parts.scheme "https") (not (has $parts.hostname (list "localhost" "127.0.0.1" "::1"))) -}}
+    {{- fail "analytics.url must begin with https://, because voters send their secret only over HTTPS" -}}
+  {{- end -}}
   {{- $port := regexFind ":[0-9]+$" $parts.host | trimPrefix ":" | default (ternary "80" "443" (eq $parts.scheme "http")) -}}
   {{- toJson (dict "url" $url "port" $port "secret" $values.reportSecret) -}}
 {{- end -}}
