@@ -46,7 +46,8 @@ type Config struct {
 	// runs out of money. The amount doubles until it pays for the round.
 	OperatorToken string
 	TopUpMinor    int64
-	Currency      string
+	// Currencies, if not nil, learns the wallets' currencies.
+	Currencies *Currencies
 	// History, if not nil, receives one line per operation.
 	History io.Writer
 	// KeepSessions leaves the game sessions open at the end. Their server seeds then
@@ -155,7 +156,11 @@ func newWorkload(cfg Config) (*workload, error) {
 		record = func(r history.Record) { keep(r); tell(r) }
 	}
 	recorder := NewRecorder(record)
-	cfg.Client.Observe = recorder.Observe
+	cfg.Currencies = cmp.Or(cfg.Currencies, new(Currencies))
+	cfg.Client.Observe = func(call client.Call) {
+		cfg.Currencies.observe(call)
+		recorder.Observe(call)
+	}
 	return &workload{cfg: cfg, total: total, recorder: recorder, out: out}, nil
 }
 
@@ -345,7 +350,7 @@ func (p *player) topUp(ctx context.Context, amountMinor int64) error {
 		return err
 	}
 	return p.outlast.retry(ctx, func() error {
-		return Deposit(ctx, p.c.Operator(p.cfg.OperatorToken), p.seat.Wallet, key, p.cfg.Currency, amountMinor)
+		return Deposit(ctx, p.c.Operator(p.cfg.OperatorToken), p.seat.Wallet, key, p.cfg.Currencies.codeOf(p.seat.Wallet), amountMinor)
 	})
 }
 

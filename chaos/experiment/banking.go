@@ -19,7 +19,7 @@ func (r *run) startBanking(ctx context.Context, players load.Config) {
 	r.banking.Go(func() {
 		err := banking.Run(ctx, banking.Config{
 			Client: players.Client, Seats: players.Seats, Payable: payable, OperatorToken: players.OperatorToken,
-			Currency: players.Currency, Seed: players.Seed, Record: r.record,
+			Currency: currency, Seed: players.Seed, Record: r.record,
 		})
 		if err != nil {
 			r.event(Event{Kind: EventTrouble, Text: fmt.Sprintf("the reads and payments did not finish: %v", err)})

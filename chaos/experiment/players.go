@@ -108,7 +108,7 @@ func (r *run) workload(group uint64, seats []load.Seat, game string) load.Config
 		OutlastCasino: true,
 		Outlast:       time.Duration(r.cfg.Scenario.Heal.Within),
 		Client:        r.access, Seats: seats, Game: game, StakeMinor: r.cfg.StakeMinor, Rounds: 1 << 30, Seed: r.cfg.Seed + group,
-		OperatorToken: r.paymentToken(), TopUpMinor: r.funds(), Currency: currency, Think: time.Duration(r.cfg.Scenario.Load.Think),
+		OperatorToken: r.paymentToken(), TopUpMinor: r.funds(), Think: time.Duration(r.cfg.Scenario.Load.Think),
 		Record: r.recordPlay,
 	}
 }

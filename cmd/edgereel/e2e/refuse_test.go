@@ -44,7 +44,7 @@ func TestBadInput(t *testing.T) {
 		{"stake above the limit", append([]string{"play", "--game", "comet-spins", "--stake", "9000000000000000000"}, own...), 1, "not_applied: player demo-eu: stake_limit: "},
 		{"stake that overflows", append([]string{"play", "--game", "comet-spins", "--stake", "9223372036854775808"}, own...), 2, "not_applied: usage: --stake"},
 		{"unknown wallet", append([]string{"wallet", "show", strings.Repeat("0", 32)}, own...), 1, "not_applied: unknown_wallet: "},
-		{"no wallet id", append([]string{"wallet", "show", "mine"}, own...), 1, "not_applied: invalid: "},
+		{"no wallet id", append([]string{"wallet", "show", "mine"}, own...), 1, "not_applied: unknown_player: "},
 		{"no round to resolve", append([]string{"round", "resolve", strings.Repeat("0", 32) + "-1", "--as", "refund", "--person", "ann", "--reason", "x"}, own...), 1, "not_applied: unknown_wallet: "},
 		{"round that is well", append([]string{"round", "resolve", c.file.Players[0].Wallet + "-1", "--as", "refund", "--person", "ann", "--reason", "x"}, own...), 1, "not_applied: unknown_round: "},
 		{"a third way to resolve", append([]string{"round", "resolve", c.file.Players[0].Wallet + "-1", "--as", "forget", "--person", "ann", "--reason", "x"}, own...), 2, "not_applied: usage: --as must be one of"},

@@ -83,7 +83,7 @@ func (c *followed) playRounds(ctx context.Context, g *gamePlayers, rounds int) (
 	}
 	note := sync.OnceFunc(func() { first = time.Now() })
 	result, err := load.Run(ctx, load.Config{
-		Client: cfg, Seats: g.seats, Game: g.game, StakeMinor: benchStake, Rounds: rounds, Seed: 1, Currency: benchCurrency, Progress: func(int) { note() },
+		Client: cfg, Seats: g.seats, Game: g.game, StakeMinor: benchStake, Rounds: rounds, Seed: 1, Progress: func(int) { note() },
 	})
 	g.rounds += int64(result.Rounds)
 	g.stakesMinor += result.StakeTotalMinor

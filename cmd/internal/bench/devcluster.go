@@ -216,7 +216,7 @@ func (p *processes) play(ctx context.Context, players int) (*playing, error) {
 		var err error
 		g.result, err = load.Run(ctx, load.Config{
 			Client: cfg, Seats: seats, Game: benchGame, StakeMinor: benchStake, Rounds: math.MaxInt32, Seed: 1,
-			Currency: benchCurrency, History: out, Progress: played,
+			History: out, Progress: played,
 		})
 		g.done <- errors.Join(err, out.Close())
 	}()

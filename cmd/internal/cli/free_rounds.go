@@ -96,7 +96,7 @@ func (f *freeRoundsCancel) Run(ctx context.Context, std *streams) error {
 
 type freeRoundsList struct {
 	reachFlags
-	Wallet string `arg:"" help:"Wallet id, or the name of a player in the cluster file."`
+	Wallet string `arg:"" help:"Id of the wallet, or of its player."`
 }
 
 func (*freeRoundsList) Help() string {
@@ -150,7 +150,11 @@ func (f *freeRoundsList) Run(ctx context.Context, std *streams) error {
 		return err
 	}
 	defer closeClient(c)
-	found, err := c.Operator(file.OperatorToken).ListFreeRounds(ctx, &edgereelv1.ListFreeRoundsRequest{Wallet: file.Wallet(f.Wallet)})
+	var found *edgereelv1.ListFreeRoundsResponse
+	err = nameWallet(file, c, f.Wallet, "").call(ctx, func(named namedWallet) (err error) {
+		found, err = c.Operator(file.OperatorToken).ListFreeRounds(ctx, &edgereelv1.ListFreeRoundsRequest{Wallet: named.id})
+		return err
+	})
 	if err != nil {
 		return err
 	}

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -15,9 +16,9 @@ import (
 // campaignFlags name a grant and its recipients.
 type campaignFlags struct {
 	reachFlags
-	Wallet   string `arg:"" optional:"" help:"Wallet id, or the name of a player in the cluster file."`
+	Wallet   string `arg:"" optional:"" help:"Id of the wallet, or of its player."`
 	Players  string `help:"Instead of a wallet: a file with one player id per line, or - for standard input." placeholder:"FILE"`
-	Currency string `help:"Currency of the wallets (default ${default})." default:"EUR" placeholder:"CODE"`
+	Currency string `help:"Currency of the wallets (default: the wallet's, or EUR with --players)." placeholder:"CODE"`
 	ID       string `help:"Your id for the grant. It is the idempotency key within each wallet." required:"" placeholder:"ID"`
 	Reason   string `help:"Reason to record in the ledger." required:"" placeholder:"TEXT"`
 }
@@ -68,12 +69,22 @@ func (f *campaignFlags) run(ctx context.Context, std *streams, words progressWor
 	}
 	report := &campaignReport{Schema: 1, GrantID: f.ID}
 	if f.Wallet != "" {
-		done, err := send(recipientReport{Wallet: file.Wallet(f.Wallet)})
+		name := nameWallet(file, c, f.Wallet, f.Currency)
+		callForWallet := name.call
+		if grant != nil {
+			callForWallet = name.callWithCurrency
+		}
+		err := callForWallet(ctx, func(named namedWallet) error {
+			f.Currency = named.currency
+			done, err := send(recipientReport{Wallet: named.id})
+			report.Recipients = []recipientReport{done}
+			return err
+		})
 		if err != nil {
 			return err
 		}
-		report.Recipients = []recipientReport{done}
 	} else {
+		f.Currency = cmp.Or(f.Currency, fallbackCurrency)
 		shown := startProgress(std.err, words, len(players), !f.JSON && isTerminal(std.err))
 		report.sendAll(ctx, players, func(player string) (recipientReport, error) {
 			defer shown.add(1)

@@ -20,6 +20,7 @@ import (
 )
 
 const (
+	// playCurrency is the currency of the wallets that the command opens itself.
 	playCurrency = "EUR"
 	// playFundsMinor limits the balance that a long run starts with, unless the stake is high.
 	playFundsMinor = 10_000_000
@@ -44,6 +45,7 @@ type playCommand struct {
 	KeepSessions bool          `help:"Leave the sessions open, so that their seeds are not revealed."`
 
 	depositedMinor, jackpotMinor atomic.Int64
+	currencies                   load.Currencies
 }
 
 func (*playCommand) Help() string {
@@ -92,7 +94,7 @@ func (p *playCommand) Run(ctx context.Context, std *streams) error {
 	defer context.AfterFunc(ctx, stop)() // a second signal terminates the process
 	defer func() {
 		if sum := p.depositedMinor.Load(); sum > 0 && !p.JSON {
-			fmt.Fprintf(std.out, "Deposited %s for the test players. It is in the brand's ledger, but no payment provider knows it.\n", amount(sum, 2, playCurrency))
+			fmt.Fprintf(std.out, "Deposited %s for the test players. It is in the brand's ledger, but no payment provider knows it.\n", p.money(sum))
 		}
 	}()
 	seats, err := p.seats(ctx, file)
@@ -108,7 +110,7 @@ func (p *playCommand) Run(ctx context.Context, std *streams) error {
 	progress := startProgress(std.err, progressWords{"playing", "played", "rounds"}, p.Rounds, !p.JSON && isTerminal(std.err))
 	result, err := load.Run(ctx, load.Config{
 		Client: cfg, Seats: seats, Game: p.Game, Mode: p.Mode, StakeMinor: p.Stake, Rounds: p.Rounds, Seed: p.LoadSeed,
-		OperatorToken: file.OperatorToken, TopUpMinor: p.fundsMinor(), Currency: playCurrency,
+		OperatorToken: file.OperatorToken, TopUpMinor: p.fundsMinor(), Currencies: &p.currencies,
 		History: lines, Record: p.count, Think: p.Pause, KeepSessions: p.KeepSessions, Progress: progress.add,
 	})
 	progress.end()
@@ -205,6 +207,14 @@ func createHistory(path string) (io.Writer, func() error, error) {
 	}, nil
 }
 
+// money formats a total, which has a currency only if all the players' wallets share one.
+func (p *playCommand) money(minor int64) string {
+	if currency, ok := p.currencies.Common(); ok {
+		return amount(minor, uint32(currency.Exponent), currency.Code)
+	}
+	return fmt.Sprintf("%d minor units", minor)
+}
+
 func (p *playCommand) print(out io.Writer, r load.Result) error {
 	if p.JSON {
 		return printJSON(out, playReport{Schema: 1, Result: r, DepositedMinor: p.depositedMinor.Load(), JackpotMinor: p.jackpotMinor.Load()})
@@ -212,8 +222,12 @@ func (p *playCommand) print(out io.Writer, r load.Result) error {
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintf(table, "rounds\t%d in %d steps\n", r.Rounds, r.Steps)
 	fmt.Fprintf(table, "operations\t%d acknowledged, %d refused, %d unknown\n", r.Acknowledged, r.Refused, r.Unknown)
-	fmt.Fprintf(table, "staked\t%s\n", amount(r.StakeTotalMinor, 2, playCurrency))
-	fmt.Fprintf(table, "won\t%s\n", amount(r.WinTotalMinor, 2, playCurrency)+roundPrize{PrizeMinor: p.jackpotMinor.Load()}.suffix(2, playCurrency))
+	fmt.Fprintf(table, "staked\t%s\n", p.money(r.StakeTotalMinor))
+	won := p.money(r.WinTotalMinor)
+	if currency, ok := p.currencies.Common(); ok {
+		won += roundPrize{PrizeMinor: p.jackpotMinor.Load()}.suffix(uint32(currency.Exponent), currency.Code)
+	}
+	fmt.Fprintf(table, "won\t%s\n", won)
 	fmt.Fprintf(table, "latency\tp50 %.1f ms, p99 %.1f ms\n", r.P50MS, r.P99MS)
 	fmt.Fprintf(table, "failovers\t%d\n", r.Failovers)
 	fmt.Fprintf(table, "longest gap\t%.0f ms\n", r.LongestGapMS)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/api/token"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
 )
@@ -82,6 +83,7 @@ type reportRun struct {
 
 	operator *client.Operator
 	file     *clusterfile.File
+	conn     *client.Client
 }
 
 func (f *reportFlags) run(ctx context.Context, std *streams, final bool, layout reportLayout, fetch func(*reportRun) error) error {
@@ -94,7 +96,7 @@ func (f *reportFlags) run(ctx context.Context, std *streams, final bool, layout 
 	}
 	defer closeClient(c)
 	printer := reportPrinter{std: std, layout: layout, asJSON: f.JSON, asCSV: f.CSV, onlyFinal: final}
-	r := &reportRun{c.Reports(file.OperatorToken), printer, c.Operator(file.OperatorToken), file}
+	r := &reportRun{c.Reports(file.OperatorToken), printer, c.Operator(file.OperatorToken), file, c}
 	if err := fetch(r); err != nil {
 		return err
 	}
@@ -254,7 +256,7 @@ func (p *reportPrinter) printVoided(voided []*edgereelv1.ReportedTransaction) {
 
 type reportRounds struct {
 	reportFlags
-	Wallet string `arg:"" help:"Wallet id, or the name of a player in the cluster file."`
+	Wallet string `arg:"" help:"Id of the wallet, or of its player."`
 	Limit  uint32 `help:"Rounds to list, at most 1000." default:"20"`
 }
 
@@ -266,8 +268,29 @@ func (*reportRounds) Help() string {
 func (c *reportRounds) Run(ctx context.Context, std *streams) error {
 	layout := reportLayout{list: "rounds", columns: "opened_at_ms round game mode status currency cost_minor win_minor balance_minor", added: []string{"jackpot_minor"}, ifAny: "jackpot_minor"}
 	return c.run(ctx, std, false, layout, func(r *reportRun) error {
-		return r.printPage(r.ListRounds(ctx, &edgereelv1.ListRoundsRequest{Wallet: r.file.Wallet(c.Wallet), Limit: c.Limit}))
+		name := nameWallet(r.file, r.conn, c.Wallet, "")
+		return name.call(ctx, func(named namedWallet) error {
+			page, err := r.ListRounds(ctx, &edgereelv1.ListRoundsRequest{Wallet: named.id, Limit: c.Limit})
+			if err == nil && len(page.GetRounds()) == 0 {
+				err = r.refuseUnknownWallet(ctx, named.id)
+			}
+			return r.printPage(page, err)
+		})
 	})
+}
+
+// refuseUnknownWallet keeps a mistyped wallet from passing for one that has not played. Reports
+// must not depend on the wallet's shard, so any other failure is ignored.
+func (r *reportRun) refuseUnknownWallet(ctx context.Context, id string) error {
+	if claims, _ := token.Peek(r.file.OperatorToken); claims.AuditsCluster() {
+		return nil // its reports cover other brands' wallets, which it cannot read
+	}
+	ctx, cancel := context.WithTimeout(ctx, currencyLookUpTime)
+	defer cancel()
+	if _, err := r.operator.GetWallet(ctx, id, false); client.CodeOf(err) == codeUnknownWallet {
+		return err
+	}
+	return nil
 }
 
 type reportRound struct {

@@ -30,7 +30,7 @@ type walletGroup struct {
 
 type walletShow struct {
 	reachFlags
-	Wallet string `arg:"" help:"Wallet id, or the name of a player in the cluster file."`
+	Wallet string `arg:"" help:"Id of the wallet, or of its player."`
 	Stale  bool   `help:"Read from the nearest replica, which may be behind. The output shows its sequence."`
 }
 
@@ -109,11 +109,14 @@ func (w *walletShow) Run(ctx context.Context, std *streams) error {
 	}
 	defer closeClient(c)
 	var found *edgereelv1.OperatorGetWalletResponse
-	if w.Stale {
-		found, err = c.Operator(file.OperatorToken).GetWallet(ctx, file.Wallet(w.Wallet), true)
-	} else {
-		found, err = c.Operator(file.OperatorToken).CheckPlay(ctx, file.Wallet(w.Wallet))
-	}
+	err = nameWallet(file, c, w.Wallet, "").call(ctx, func(named namedWallet) (err error) {
+		if w.Stale {
+			found, err = c.Operator(file.OperatorToken).GetWallet(ctx, named.id, true)
+		} else {
+			found, err = c.Operator(file.OperatorToken).CheckPlay(ctx, named.id)
+		}
+		return err
+	})
 	if err != nil {
 		return err
 	}

@@ -10,13 +10,13 @@ import (
 // walletApprove is `edgereel wallet approve`.
 type walletApprove struct {
 	reachFlags
-	Wallet      string `arg:"" help:"Wallet id, or the name of a player in the cluster file. With --erasure, a player id."`
+	Wallet      string `arg:"" help:"Id of the wallet, or of its player. With --erasure, only the player's."`
 	Transaction string `help:"Id that the payment will have. Required except with --erasure." placeholder:"ID"`
 	Amount      int64  `help:"For a withdrawal: its amount in minor units." placeholder:"MINOR"`
-	Currency    string `help:"For a withdrawal: its currency (default ${default})." default:"EUR" placeholder:"CODE"`
+	Currency    string `help:"Currency of the amount (default: the wallet's)." placeholder:"CODE"`
 	Original    string `help:"For a reversal: the id of the transaction to undo." placeholder:"ID"`
-	Chargeback  bool   `help:"Approve a chargeback with this --amount, --currency and --original."`
-	Correction  bool   `help:"Approve a correction with this --amount and --currency. Write a debit as --amount=-100."`
+	Chargeback  bool   `help:"Approve a chargeback with this --amount and --original."`
+	Correction  bool   `help:"Approve a correction with this --amount. Write a debit as --amount=-100."`
 	Erasure     bool   `help:"Approve erasing the player, instead of a payment."`
 }
 
@@ -30,7 +30,8 @@ type approvalReport struct {
 func (*walletApprove) Help() string {
 	return `Prints your approval of one withdrawal, reversal, chargeback, correction or erasure.
 Somebody else passes it to that command with --approval. It is valid for 24 hours and for
-nothing else. The command needs a personal token and moves no money.
+nothing else. The command needs a personal token and moves no money. Without the role
+read-players it cannot check the wallet, so an amount then needs --currency.
 
 Exit codes: 0 approved, 1 rejected or cluster unreachable, 2 usage.
 
@@ -68,16 +69,14 @@ func (w *walletApprove) Run(ctx context.Context, std *streams) error {
 		return err
 	}
 	defer closeClient(c)
-	req := &edgereelv1.ApprovePaymentRequest{
-		Wallet: file.Wallet(w.Wallet), TransactionId: w.Transaction, OriginalTransactionId: w.Original, Chargeback: w.Chargeback, Correction: w.Correction,
+	req := &edgereelv1.ApprovePaymentRequest{ErasedPlayer: w.Wallet}
+	if !w.Erasure {
+		if req, err = w.paymentRequest(ctx, std, nameWallet(file, c, w.Wallet, w.Currency)); err != nil {
+			return err
+		}
 	}
-	if w.Amount != 0 {
-		req.AmountMinor, req.Currency = w.Amount, w.Currency
-	}
-	if w.Erasure {
-		req = &edgereelv1.ApprovePaymentRequest{ErasedPlayer: w.Wallet}
-	}
-	res, err := c.Operator(file.OperatorToken).ApprovePayment(ctx, req)
+	operator := c.Operator(file.OperatorToken)
+	res, err := operator.ApprovePayment(ctx, req)
 	if err != nil {
 		return err
 	}
@@ -85,8 +84,31 @@ func (w *walletApprove) Run(ctx context.Context, std *streams) error {
 		return printJSON(std.out, approvalReport{1, res.GetApproval(), res.GetExpiresAtMs()})
 	}
 	if w.Amount != 0 {
-		fmt.Fprintf(std.err, "You have approved %s for %s.\n", amountsIn(ctx, c.Operator(file.OperatorToken), w.Currency)(w.Amount), printable(w.Transaction))
+		money := amountsIn(ctx, operator, req.GetCurrency())
+		fmt.Fprintf(std.err, "You have approved %s for %s.\n", money(w.Amount), printable(w.Transaction))
 	}
 	_, err = fmt.Fprintln(std.out, res.GetApproval())
 	return err
+}
+
+// paymentRequest checks the wallet itself, because a node signs an approval without reading the ledger.
+func (w *walletApprove) paymentRequest(ctx context.Context, std *streams, name walletName) (*edgereelv1.ApprovePaymentRequest, error) {
+	req := &edgereelv1.ApprovePaymentRequest{
+		TransactionId: w.Transaction, AmountMinor: w.Amount, OriginalTransactionId: w.Original,
+		Chargeback: w.Chargeback, Correction: w.Correction,
+	}
+	err := name.callChecked(ctx, func(named namedWallet, checked bool) error {
+		if w.Amount != 0 && named.currency == "" {
+			return usage("your token cannot read the wallet: pass --currency, or use a token with the role read-players")
+		}
+		if !checked {
+			fmt.Fprintln(std.err, "note: your token cannot read the wallet, so only the payment will check its id and currency")
+		}
+		req.Wallet = named.id
+		if w.Amount != 0 {
+			req.Currency = named.currency
+		}
+		return nil
+	})
+	return req, err
 }

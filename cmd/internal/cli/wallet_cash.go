@@ -16,7 +16,7 @@ import (
 // cashFlags are the flags shared by wallet deposit, withdraw, reverse and chargeback.
 type cashFlags struct {
 	reachFlags
-	Wallet      string `arg:"" help:"Wallet id, or the name of a player in the cluster file."`
+	Wallet      string `arg:"" help:"Id of the wallet, or of its player."`
 	Transaction string `help:"Your id for this transaction. It is the idempotency key: retrying with the same id is safe." required:"" placeholder:"ID"`
 	Reason      string `help:"Reason to record in the ledger." required:"" placeholder:"TEXT"`
 
@@ -27,8 +27,8 @@ type cashFlags struct {
 
 // sumFlags specify an amount of money.
 type sumFlags struct {
-	Amount   int64  `help:"Amount in minor units (100 is 1.00 EUR)." required:"" placeholder:"MINOR"`
-	Currency string `help:"Currency of the wallet (default ${default})." default:"EUR" placeholder:"CODE"`
+	Amount   int64  `help:"Amount in minor units (100 is 1.00 EUR, or 100 JPY)." required:"" placeholder:"MINOR"`
+	Currency string `help:"Currency of the amount (default: the wallet's)." placeholder:"CODE"`
 }
 
 // approverFlags name the second approver, if the operator's profile requires one.
@@ -134,7 +134,8 @@ func (w *walletReverse) Run(ctx context.Context, std *streams) error {
 	})
 }
 
-// book sends a payment and prints its result. sum is nil for a reversal.
+// book sends a payment and prints its result. It completes c.Wallet and sum.Currency before it
+// calls send. sum is nil for a reversal.
 func (c *cashFlags) book(ctx context.Context, std *streams, sum *sumFlags, send func(*client.Operator) (*edgereelv1.CashResponse, error)) error {
 	if strings.TrimSpace(c.Transaction) == "" || strings.TrimSpace(c.Reason) == "" {
 		return usage("--transaction and --reason must not be empty")
@@ -144,9 +145,22 @@ func (c *cashFlags) book(ctx context.Context, std *streams, sum *sumFlags, send 
 		return err
 	}
 	defer closeClient(conn)
-	c.file, c.Wallet = file, file.Wallet(c.Wallet)
+	c.file = file
 	operator := conn.Operator(file.OperatorToken)
-	res, err := send(operator)
+	var res *edgereelv1.CashResponse
+	pay := func(w namedWallet) (err error) {
+		c.Wallet = w.id
+		if sum != nil {
+			sum.Currency = w.currency
+		}
+		res, err = send(operator)
+		return err
+	}
+	if sum == nil {
+		err = nameWallet(file, conn, c.Wallet, "").call(ctx, pay)
+	} else {
+		err = nameWallet(file, conn, c.Wallet, sum.Currency).callWithCurrency(ctx, pay)
+	}
 	if err != nil {
 		return err
 	}

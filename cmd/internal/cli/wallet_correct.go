@@ -11,7 +11,7 @@ import (
 type walletCorrect struct {
 	cashFlags
 	Amount   int64  `help:"Amount in minor units. Write a debit as --amount=-100." required:"" placeholder:"MINOR"`
-	Currency string `help:"Currency of the wallet (default ${default})." default:"EUR" placeholder:"CODE"`
+	Currency string `help:"Currency of the amount (default: the wallet's)." placeholder:"CODE"`
 	approverFlags
 }
 
@@ -25,9 +25,10 @@ debt. Only another correction undoes it.` + cashExits +
 
 // Run sends the correction.
 func (w *walletCorrect) Run(ctx context.Context, std *streams) error {
-	return w.book(ctx, std, &sumFlags{w.Amount, w.Currency}, func(o *client.Operator) (*edgereelv1.CashResponse, error) {
+	sum := &sumFlags{w.Amount, w.Currency}
+	return w.book(ctx, std, sum, func(o *client.Operator) (*edgereelv1.CashResponse, error) {
 		return o.Correct(ctx, &edgereelv1.CorrectRequest{
-			Wallet: w.Wallet, TransactionId: w.Transaction, AmountMinor: w.Amount, Currency: w.Currency, Reason: w.Reason, Approver: w.Approver, Approval: w.Approval,
+			Wallet: w.Wallet, TransactionId: w.Transaction, AmountMinor: w.Amount, Currency: sum.Currency, Reason: w.Reason, Approver: w.Approver, Approval: w.Approval,
 		})
 	})
 }

@@ -15,7 +15,7 @@ import (
 
 type walletLimits struct {
 	reachFlags
-	Wallet       string         `arg:"" help:"Wallet id, or the name of a player in the cluster file."`
+	Wallet       string         `arg:"" help:"Id of the wallet, or of its player."`
 	DailyLoss    *int64         `help:"Loss limit per day, in minor units." placeholder:"MINOR"`
 	WeeklyLoss   *int64         `help:"Loss limit per week." placeholder:"MINOR"`
 	MonthlyLoss  *int64         `help:"Loss limit per month." placeholder:"MINOR"`
@@ -24,7 +24,7 @@ type walletLimits struct {
 	RealityCheck *time.Duration `help:"Time between reality checks (0: the brand's)." placeholder:"DURATION"`
 	HigherStakes *bool          `help:"Allow the profile's higher round cost (=false undoes it)."`
 	Confirm      bool           `help:"Confirm increases to these values after their 24 hours."`
-	Currency     string         `help:"Currency of the amounts (default ${default})." default:"EUR" placeholder:"CODE"`
+	Currency     string         `help:"Currency of the amounts (default: the wallet's)." placeholder:"CODE"`
 	Reason       string         `help:"Reason to record in the ledger." placeholder:"TEXT"`
 	Key          string         `help:"Idempotency key (default: a new key)." placeholder:"ID"`
 }
@@ -73,7 +73,16 @@ func (w *walletLimits) Run(ctx context.Context, std *streams) error {
 		return err
 	}
 	defer closeClient(c)
-	found, err := w.send(ctx, c.Operator(file.OperatorToken), file.Wallet(w.Wallet))
+	name := nameWallet(file, c, w.Wallet, w.Currency)
+	call := name.call
+	if w.hasAmounts() {
+		call = name.callWithCurrency
+	}
+	var found *edgereelv1.Wallet
+	err = call(ctx, func(named namedWallet) (err error) {
+		found, err = w.send(ctx, c.Operator(file.OperatorToken), named)
+		return err
+	})
 	if err != nil {
 		return err
 	}
@@ -87,18 +96,22 @@ func (w *walletLimits) Run(ctx context.Context, std *streams) error {
 	return report.print(std.out)
 }
 
-func (w *walletLimits) send(ctx context.Context, o *client.Operator, wallet string) (*edgereelv1.Wallet, error) {
+func (w *walletLimits) hasAmounts() bool {
+	return cmp.Or(w.DailyLoss, w.WeeklyLoss, w.MonthlyLoss, w.StakeCap) != nil
+}
+
+func (w *walletLimits) send(ctx context.Context, o *client.Operator, wallet namedWallet) (*edgereelv1.Wallet, error) {
 	req := &edgereelv1.SetLimitsRequest{
-		Wallet: wallet, Key: cmp.Or(w.Key, rand.Text()), Reason: w.Reason, DailyLossMinor: w.DailyLoss, WeeklyLossMinor: w.WeeklyLoss, MonthlyLossMinor: w.MonthlyLoss,
+		Wallet: wallet.id, Key: cmp.Or(w.Key, rand.Text()), Reason: w.Reason, DailyLossMinor: w.DailyLoss, WeeklyLossMinor: w.WeeklyLoss, MonthlyLossMinor: w.MonthlyLoss,
 		StakeCapMinor: w.StakeCap, HigherStakes: w.HigherStakes, Confirm: w.Confirm,
 	}
-	if cmp.Or(w.DailyLoss, w.WeeklyLoss, w.MonthlyLoss, w.StakeCap) != nil {
-		req.Currency = w.Currency
+	if w.hasAmounts() {
+		req.Currency = wallet.currency
 	} else if w.SessionTime == nil && w.RealityCheck == nil && w.HigherStakes == nil {
 		if w.Confirm {
 			return nil, usage("--confirm needs the values to confirm, such as --daily-loss 8000")
 		}
-		res, err := o.GetWallet(ctx, wallet, false)
+		res, err := o.GetWallet(ctx, wallet.id, false)
 		return res.GetWallet(), err
 	}
 	if w.SessionTime != nil {

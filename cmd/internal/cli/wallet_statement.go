@@ -18,7 +18,7 @@ import (
 // walletStatement is `edgereel wallet statement`.
 type walletStatement struct {
 	reachFlags
-	Wallet string `arg:"" help:"Wallet id, or the name of a player in the cluster file."`
+	Wallet string `arg:"" help:"Id of the wallet, or of its player."`
 	rangeFlags
 	Last    int  `help:"List only the newest N operations (default 50 without --day, --from or --to)." placeholder:"N"`
 	CSV     bool `help:"Print CSV for a spreadsheet." xor:"format"`
@@ -137,8 +137,12 @@ func (w *walletStatement) Run(ctx context.Context, std *streams) error {
 	}
 	defer closeClient(c)
 	period.print(std.err)
-	req.Wallet = file.Wallet(req.GetWallet())
-	report, err := w.collect(ctx, c.Operator(file.OperatorToken), req)
+	var report *statementReport
+	err = nameWallet(file, c, w.Wallet, "").call(ctx, func(named namedWallet) (err error) {
+		req.Wallet = named.id
+		report, err = w.collect(ctx, c.Operator(file.OperatorToken), req)
+		return err
+	})
 	switch {
 	case err != nil:
 		return err

@@ -14,7 +14,7 @@ import (
 // walletTransaction is `edgereel wallet transaction`.
 type walletTransaction struct {
 	reachFlags
-	Wallet      string `arg:"" help:"Wallet id, or the name of a player in the cluster file."`
+	Wallet      string `arg:"" help:"Id of the wallet, or of its player."`
 	Transaction string `arg:"" help:"Your id for the transaction, or one that a seamless casino was sent."`
 }
 
@@ -54,12 +54,17 @@ func (w *walletTransaction) Run(ctx context.Context, std *streams) error {
 		return err
 	}
 	defer closeClient(c)
-	req := &edgereelv1.LookUpTransactionRequest{Wallet: file.Wallet(w.Wallet), TransactionId: w.Transaction}
-	found, err := c.Operator(file.OperatorToken).LookUpTransaction(ctx, req)
-	for err == nil && found.GetNextCursor() != "" {
-		req.Cursor = found.GetNextCursor()
-		found, err = c.Operator(file.OperatorToken).LookUpTransaction(ctx, req)
-	}
+	var found *edgereelv1.LookUpTransactionResponse
+	err = nameWallet(file, c, w.Wallet, "").call(ctx, func(named namedWallet) (err error) {
+		req := &edgereelv1.LookUpTransactionRequest{Wallet: named.id, TransactionId: w.Transaction}
+		for {
+			found, err = c.Operator(file.OperatorToken).LookUpTransaction(ctx, req)
+			if err != nil || found.GetNextCursor() == "" {
+				return err
+			}
+			req.Cursor = found.GetNextCursor()
+		}
+	})
 	if err != nil {
 		return err
 	}

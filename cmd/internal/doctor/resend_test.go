@@ -22,7 +22,8 @@ func TestCommands_DoNotCallTheirOwnRetryOld(t *testing.T) {
 	loopback.Simulate(t, func(t *testing.T) {
 		c := startCluster(t, threeRegions)
 		c.want(0, "", "cluster activate") // free rounds need a newer ledger version
-		common := " --reason test " + c.wallets[0]
+		// Without --currency, reading the wallet would wait for the end of the fault.
+		common := " --currency EUR --reason test " + c.wallets[0]
 		tests := []struct{ command, first, second string }{
 			{"wallet deposit --amount 100 --transaction new", "new is in the ledger: the amount is 1.00 EUR, and the balance is ", "new was in the ledger already"},
 			{

@@ -23,6 +23,7 @@ func TestTypingMistakes(t *testing.T) {
 		c := startCluster(t, dir)
 		wallet := c.open("anna", "eu")
 		c.checkMistypedAmounts(wallet)
+		c.checkWalletNames()
 		c.checkMistypedPlayers(wallet)
 		c.checkMistypedScopes(must(filepath.Glob(filepath.Join(dir, "nodes", "*", "node.yaml")))(t)[0])
 	})
