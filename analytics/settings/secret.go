@@ -8,6 +8,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/edgereel/edgereel/internal/bounded"
 	"github.com/edgereel/edgereel/internal/textfile"
 )
 
@@ -46,7 +47,7 @@ func (s *Secret) Read() (string, error) {
 	value, source := s.Value, "the value"
 	switch {
 	case s.File != "":
-		text, err := os.ReadFile(s.File)
+		text, err := bounded.ReadFile(s.File, bounded.TextBytes)
 		if err != nil {
 			return "", err
 		}

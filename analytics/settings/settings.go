@@ -2,7 +2,6 @@
 package settings
 
 import (
-	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
@@ -12,8 +11,6 @@ import (
 	"slices"
 	"strings"
 	"time"
-
-	"go.yaml.in/yaml/v3"
 
 	"github.com/edgereel/edgereel/internal/textfile"
 	"github.com/edgereel/edgereel/internal/timetext"
@@ -104,9 +101,8 @@ func Load(path string) (*File, error) {
 	if err != nil {
 		return nil, err
 	}
-	f, decoder := &File{}, yaml.NewDecoder(bytes.NewReader(text))
-	decoder.KnownFields(true)
-	if err = decoder.Decode(f); err == nil || errors.Is(err, io.EOF) {
+	f := &File{}
+	if err = yamledit.UnmarshalStrict(text, f); err == nil || errors.Is(err, io.EOF) {
 		f.complete(filepath.Dir(path))
 		err = cmp.Or(yamledit.RequireValues(text, f.restrictingKeys()...), f.validate())
 	}

@@ -8,11 +8,11 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"runtime"
 
+	"github.com/edgereel/edgereel/internal/bounded"
 	"github.com/edgereel/edgereel/internal/textfile"
 )
 
@@ -115,9 +115,9 @@ func readBlock(path, want string) ([]byte, fs.FileMode, error) {
 	if err != nil {
 		return nil, 0, fmt.Errorf("read key file: %w", err)
 	}
-	text, err := io.ReadAll(io.LimitReader(f, maxKeyFile))
+	text, err := bounded.Read(f, maxKeyFile)
 	if err != nil {
-		return nil, 0, fmt.Errorf("read key file: %w", err)
+		return nil, 0, fmt.Errorf("%w: %s: %w", ErrKeyFile, path, err)
 	}
 	if text, err = textfile.Decode(text); err != nil {
 		return nil, 0, fmt.Errorf("%w: %s: %w", ErrKeyFile, path, err)

@@ -13,6 +13,7 @@ import (
 	"google.golang.org/protobuf/encoding/protojson"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/internal/bounded"
 )
 
 // copySchema is the format version of an offline ledger copy. A copy has one NODE.json
@@ -120,7 +121,7 @@ func OpenCopies(dir string) ([]Node, error) {
 }
 
 func openCopy(path string) (*copied, error) {
-	text, err := os.ReadFile(path)
+	text, err := bounded.ReadFile(path, maxPartBytes)
 	if err != nil {
 		return nil, err
 	}

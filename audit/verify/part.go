@@ -13,6 +13,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/internal/bounded"
 )
 
 // An offline copy splits each journal into files called parts. A part covers
@@ -99,7 +100,7 @@ func (p parts) put(content []byte) (name string, err error) {
 
 // get reads a part and verifies its hash.
 func (p parts) get(name string) ([]byte, error) {
-	packed, err := os.ReadFile(p.path(name))
+	packed, err := bounded.ReadFile(p.path(name), maxPartBytes)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrBadCopy, err)
 	}

@@ -1,7 +1,6 @@
 package scenario
 
 import (
-	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
@@ -14,6 +13,7 @@ import (
 
 	"github.com/edgereel/edgereel/internal/textfile"
 	"github.com/edgereel/edgereel/internal/timetext"
+	"github.com/edgereel/edgereel/internal/yamledit"
 )
 
 // Problem is one validation error. Line is 0 if it concerns the whole file.
@@ -115,12 +115,10 @@ func Parse(name string, b []byte) (*Scenario, error) { return parse(name, b, (*S
 
 func parse(name string, b []byte, check func(*Scenario) []Problem) (*Scenario, error) {
 	s := &Scenario{}
-	decoder := yaml.NewDecoder(bytes.NewReader(b))
-	decoder.KnownFields(true)
-	if err := decoder.Decode(s); err != nil {
+	if err := yamledit.UnmarshalStrict(b, s); err != nil {
 		return nil, &Error{File: name, Problems: problemsOf(err)}
 	}
-	if err := decoder.Decode(&yaml.Node{}); !errors.Is(err, io.EOF) {
+	if !yamledit.HasOneDocument(b) {
 		return nil, &Error{File: name, Problems: []Problem{{Text: "a file holds one scenario"}}}
 	}
 	s.setDefaults()

@@ -153,3 +153,28 @@ func TestSavedFiles_UnreadableProofHasNoVerdict(t *testing.T) {
 		}
 	}
 }
+
+func TestSavedFiles_TooLargeAreRefused(t *testing.T) {
+	d := newUserDir(t)
+	d.write("huge", "")
+	if err := os.Truncate(filepath.Join(d.path, "huge"), 3<<30); err != nil { // a hole needs no disk space
+		t.Fatal(err)
+	}
+	for command, limit := range map[string]string{
+		"wallet rebook huge": "256 MiB",
+		"operator reconcile huge --from 2026-01-01 --to 2026-01-02":                   "1 GiB",
+		"player import-exclusions huge --until 2100-01-01 --person ann --reason test": "256 MiB",
+		"round verify --record huge --keys keys":                                      "256 MiB",
+		"round verify --record proof.json --keys huge":                                "16 MiB",
+		"cluster init --offline --plan huge --out test":                               "16 MiB",
+		"cluster status --cluster huge":                                               "16 MiB",
+		"node check --config huge":                                                    "16 MiB",
+		"analytics status --config huge":                                              "16 MiB",
+		"operator access acme --add-key huge --reason test":                           "16 MiB",
+		"operator catalogue set acme huge --reason test":                              "1 MiB",
+	} {
+		if code, out := d.run(command, ""); code == 0 || !strings.Contains(out, "larger than the limit of "+limit) {
+			t.Errorf("edgereel %s exits with %d, and does not name the limit of %s:\n%s", command, code, limit, out)
+		}
+	}
+}

@@ -169,10 +169,12 @@ func gcd(a, b uint64) uint64 {
 
 func readEngineIndex(content fs.FS) (*engineIndex, error) {
 	const name = "index.json"
-	raw, err := fs.ReadFile(content, name)
-	if err == nil {
-		raw, err = textfile.Read(bytes.NewReader(raw))
+	file, err := content.Open(name)
+	if err != nil {
+		return nil, wrong(name, 0, "cannot be read: %w", err)
 	}
+	defer func() { _ = file.Close() }() // it was only read
+	raw, err := textfile.Read(file)
 	if err != nil {
 		return nil, wrong(name, 0, "cannot be read: %w", err)
 	}

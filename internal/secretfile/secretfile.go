@@ -13,11 +13,12 @@
 package secretfile
 
 import (
+	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 
+	"github.com/edgereel/edgereel/internal/bounded"
 	"github.com/edgereel/edgereel/internal/textfile"
 )
 
@@ -76,7 +77,11 @@ func readPrivate(path string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return io.ReadAll(f) //nolint:wrapcheck // as above
+	content, err := bounded.Read(f, bounded.TextBytes)
+	if errors.Is(err, bounded.ErrTooLarge) {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	return content, err
 }
 
 // check returns an error if a key file's mode is too permissive.

@@ -7,8 +7,8 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 
+	"github.com/edgereel/edgereel/internal/bounded"
 	"github.com/edgereel/edgereel/internal/durable"
 	"github.com/edgereel/edgereel/internal/stall"
 )
@@ -65,7 +65,7 @@ func load(ctx context.Context, path string) (*envelope, error) {
 }
 
 func readEnvelope(path string) (*envelope, error) {
-	text, err := os.ReadFile(path)
+	text, err := bounded.ReadFile(path, bounded.TextBytes)
 	if errors.Is(err, fs.ErrNotExist) || err == nil && !isWrapped(text) {
 		return nil, nil
 	}

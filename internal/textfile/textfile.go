@@ -10,11 +10,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"unicode/utf8"
 
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
+
+	"github.com/edgereel/edgereel/internal/bounded"
 )
 
 // ErrNotUTF8 means that a value has bytes of another encoding, such as Windows-1252.
@@ -34,6 +35,9 @@ func decoder() transform.Transformer { return unicode.BOMOverride(transform.Nop)
 // It keeps bytes that are not UTF-8, because they may be in a comment or an unused column, so the
 // caller must check the values that it uses.
 func Decode(raw []byte) ([]byte, error) {
+	if line := mixedLine(raw); line > 0 {
+		return nil, fmt.Errorf("line %d: %w", line, errMixed)
+	}
 	text, _, err := transform.Bytes(decoder(), raw)
 	if err != nil {
 		return nil, fmt.Errorf("decode the text: %w", err)
@@ -63,21 +67,29 @@ func errorAt(text []byte, at int, cause error) error {
 	return fmt.Errorf("line %d: %w", 1+bytes.Count(text[:at], []byte("\n")), cause)
 }
 
-// Read returns all of r as valid UTF-8.
-func Read(r io.Reader) ([]byte, error) {
-	raw, err := io.ReadAll(r)
+// Read returns all of r as valid UTF-8. It refuses more than [bounded.TextBytes].
+func Read(r io.Reader) ([]byte, error) { return ReadUpTo(r, bounded.TextBytes) }
+
+// ReadUpTo is like [Read], with another limit.
+func ReadUpTo(r io.Reader, limitBytes int64) ([]byte, error) {
+	raw, err := bounded.Read(r, limitBytes)
 	if err != nil {
 		return nil, err
 	}
 	return decodeChecked(raw)
 }
 
-// ReadFile returns a file as valid UTF-8. Its errors name the file.
-func ReadFile(path string) ([]byte, error) { return readFile(path, decodeChecked) }
+// ReadFile is like [Read] for a path. Its errors name the file.
+func ReadFile(path string) ([]byte, error) { return ReadFileUpTo(path, bounded.TextBytes) }
+
+// ReadFileUpTo is like [ReadFile], with another limit.
+func ReadFileUpTo(path string, limitBytes int64) ([]byte, error) {
+	return readFile(path, limitBytes, decodeChecked)
+}
 
 // ReadUnchecked is like [ReadFile], but keeps bytes that are not UTF-8. It suits formats such as
 // PEM, whose parsers accept only ASCII values and skip comments in any encoding.
-func ReadUnchecked(path string) ([]byte, error) { return readFile(path, Decode) }
+func ReadUnchecked(path string) ([]byte, error) { return readFile(path, bounded.TextBytes, Decode) }
 
 func decodeChecked(raw []byte) ([]byte, error) {
 	text, err := Decode(raw)
@@ -90,8 +102,8 @@ func decodeChecked(raw []byte) ([]byte, error) {
 	return text, nil
 }
 
-func readFile(path string, decode func([]byte) ([]byte, error)) ([]byte, error) {
-	raw, err := os.ReadFile(path)
+func readFile(path string, limitBytes int64, decode func([]byte) ([]byte, error)) ([]byte, error) {
+	raw, err := bounded.ReadFile(path, limitBytes)
 	if err != nil {
 		return nil, err
 	}

@@ -5,6 +5,8 @@ import (
 	"io"
 	"strings"
 	"testing"
+
+	"golang.org/x/text/encoding/unicode"
 )
 
 func TestRead(t *testing.T) {
@@ -46,6 +48,28 @@ func TestCheckLine(t *testing.T) {
 		line, _ := io.ReadAll(NewReader(strings.NewReader(saved)))
 		if err := CheckLine(line); !errors.Is(err, want) {
 			t.Errorf("%q: got %v, want %v", saved, err, want)
+		}
+	}
+}
+
+func TestDecode_RefusesTextThatWasAppendedToUTF16(t *testing.T) {
+	const little, big = "\xff\xfea\x00\r\x00\n\x00", "\xfe\xff\x00a\x00\n"
+	for _, saved := range []string{
+		little + "12345\n", little + "1234\n", little + "7\n", little + "1234\r\n", little + "123456", little + "jörg\n",
+		little + "b\x00" + "12345\n",       // the file had no line end
+		little + "12345\n" + "c\x00\n\x00", // PowerShell has appended another line
+		big + "12345\n", big + "123456",
+	} {
+		if _, err := Decode([]byte(saved)); err == nil || err.Error() != "line 2: "+errMixed.Error() {
+			t.Errorf("%q: got %v", saved, err)
+		}
+	}
+	for _, honest := range []string{"a\r\n你好\r\n", "a\n上海上\n", "ਸਿੰਘ\n", "a\nb", "a\nИван", "a\n李é", ""} {
+		for _, order := range []unicode.Endianness{unicode.LittleEndian, unicode.BigEndian} {
+			saved, _ := unicode.UTF16(order, unicode.UseBOM).NewEncoder().Bytes([]byte(honest))
+			if text, err := Decode(saved); err != nil || string(text) != honest {
+				t.Errorf("%q: got %q, %v", saved, text, err)
+			}
 		}
 	}
 }

@@ -1,7 +1,6 @@
 package yamledit
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -14,24 +13,22 @@ import (
 var (
 	unknownKey = regexp.MustCompile(`field (.*) not found in type .*`)
 	wrongShape = regexp.MustCompile(`cannot unmarshal .*`)
+	jsonStart  = regexp.MustCompile(`^(\s|#.*\n)*[{\[]`)
 )
 
 // Decode reads one document and refuses unknown keys. Its errors name likely mistakes, and where to find an example.
 func Decode(text []byte, into any, example string) error {
-	decoder := yaml.NewDecoder(bytes.NewReader(text))
-	decoder.KnownFields(true)
-	err := decoder.Decode(into)
+	err := UnmarshalStrict(text, into)
 	if wrong, ok := errors.AsType[*yaml.TypeError](err); ok {
 		message := unknownKey.ReplaceAllString(wrong.Errors[0], `unknown key "$1"`)
 		return errors.New(wrongShape.ReplaceAllString(message, "the value has the wrong form: see the example in "+example) + likelyCause(text))
 	}
-	var rest any
 	switch {
 	case errors.Is(err, io.EOF):
 		return errors.New("the file is empty")
 	case err != nil:
 		return errors.New(strings.TrimPrefix(err.Error(), "yaml: ") + likelyCause(text))
-	case !errors.Is(decoder.Decode(&rest), io.EOF):
+	case !HasOneDocument(text):
 		return errors.New("the file has more than one document")
 	}
 	return nil
@@ -39,7 +36,7 @@ func Decode(text []byte, into any, example string) error {
 
 // likelyCause names a common mistake in a file that could not be parsed, or returns "".
 func likelyCause(text []byte) string {
-	isJSON := bytes.HasSuffix(bytes.TrimSpace(text), []byte("}"))
+	isJSON := jsonStart.Match(text) // JSON may be indented with tabs
 	for i, line := range strings.Split(string(text), "\n") {
 		switch line = strings.TrimLeft(line, " "); {
 		case strings.HasPrefix(line, "#"):

@@ -1,5 +1,6 @@
 // Package yamledit changes values in a YAML document, and keeps its comments and the
-// order of its keys. It also decodes documents strictly, and finds keys without a value.
+// order of its keys. It also decodes documents, with their numbers in decimal, and finds keys without
+// a value.
 package yamledit
 
 import (

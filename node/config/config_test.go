@@ -84,15 +84,19 @@ func TestLoad_CompletesAndResolves(t *testing.T) {
 	}
 }
 
-func TestLoad_AmountsAreDecimal(t *testing.T) {
+func TestLoad_NumbersAreDecimal(t *testing.T) {
 	for text, want := range map[string]int64{"0010000": 10000, "+010": 10, "0900": 900, "10000": 10000, "1_000": 1000} {
 		limits := "limits:\n  max_stake_minor: " + text + "\n  stakes: [{currency: EUR, max_stake_minor: " + text + "}]\n"
+		limits += "  queue: " + text + "\n"
 		c, err := config.LoadWith(folder(t, good+limits), nil)
 		if err != nil {
 			t.Fatal(err)
 		}
 		if c.Limits.MaxStakeMinor != want || c.Limits.StakeLimits()[0].MaxStakeMinor != want {
 			t.Errorf("%s gives %d and %v", text, c.Limits.MaxStakeMinor, c.Limits.StakeLimits())
+		}
+		if int64(c.Limits.Queue) != want {
+			t.Errorf("%s gives a queue of %d", text, c.Limits.Queue)
 		}
 	}
 }

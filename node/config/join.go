@@ -15,6 +15,7 @@ import (
 
 	"github.com/edgereel/edgereel/internal/durable"
 	"github.com/edgereel/edgereel/internal/textfile"
+	"github.com/edgereel/edgereel/internal/yamledit"
 )
 
 // Join edits the file at path so that the node starts with empty replicas and waits to
@@ -82,7 +83,7 @@ func withJoins(path string, c Config) ([]byte, error) {
 		return nil, fmt.Errorf("read configuration: %w", err)
 	}
 	var document yamlv3.Node
-	if err := yamlv3.Unmarshal(text, &document); err != nil || len(document.Content) != 1 {
+	if err := yamledit.Unmarshal(text, &document); err != nil || len(document.Content) != 1 {
 		return nil, inFile(path, problem("", "the file is not a YAML mapping"))
 	}
 	root := document.Content[0]

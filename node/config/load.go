@@ -11,28 +11,22 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/go-viper/mapstructure/v2"
-	"github.com/knadh/koanf/parsers/yaml"
 	"github.com/knadh/koanf/providers/env/v2"
-	"github.com/knadh/koanf/providers/rawbytes"
 	"github.com/knadh/koanf/v2"
 	yamlv3 "go.yaml.in/yaml/v3"
 
+	"github.com/edgereel/edgereel/internal/bounded"
 	"github.com/edgereel/edgereel/internal/durable"
 	"github.com/edgereel/edgereel/internal/textfile"
 	"github.com/edgereel/edgereel/internal/yamledit"
 )
 
 const envPrefix = "EDGEREEL_"
-
-// paddedAmount matches the leading zeros of an amount, which YAML would read as octal. Other
-// numbers keep YAML's rule, because some of them must never change in a running cluster.
-var paddedAmount = regexp.MustCompile(`(?i)(_minor["']?\s*:\s*(?:&\S+\s+)?\+?)0[0_]*(\d)`)
 
 // Load reads the configuration at path, applies overrides from the environment, fills
 // in defaults and validates the result. Every failure is an *Error.
@@ -86,7 +80,7 @@ func Read(path string) (Config, error) {
 
 // read copies the file and the variables that it uses to sources.
 func read(path string, environ []string, sources io.Writer) (Config, error) {
-	saved, err := os.ReadFile(path)
+	saved, err := bounded.ReadFile(path, bounded.TextBytes)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return Config{}, problem("--config", "there is no such file; pass the path of the node's configuration file")
@@ -102,7 +96,7 @@ func read(path string, environ []string, sources io.Writer) (Config, error) {
 		return Config{}, problem("--config", "cannot resolve the path: %v", err)
 	}
 	k := koanf.New(".")
-	if err := k.Load(rawbytes.Provider(paddedAmount.ReplaceAll(text, []byte("$1$2"))), yaml.Parser()); err != nil {
+	if err := k.Load(yamlProvider(text), nil); err != nil {
 		return Config{}, problem("", "not valid YAML: %v", err)
 	}
 	if err := RequireProtections(text); err != nil {
@@ -125,6 +119,17 @@ func read(path string, environ []string, sources io.Writer) (Config, error) {
 	}
 	c.resolvePaths(filepath.Dir(absolute))
 	return c, nil
+}
+
+// yamlProvider is the text of a node.yaml, as a koanf.Provider.
+type yamlProvider []byte
+
+func (p yamlProvider) ReadBytes() ([]byte, error) { return p, nil }
+
+func (p yamlProvider) Read() (map[string]any, error) {
+	var settings map[string]any
+	err := yamledit.Unmarshal(p, &settings)
+	return settings, err
 }
 
 // RequireProtections refuses a node.yaml or a plan in which an empty value would weaken a protection.

@@ -20,7 +20,7 @@ const referenceHead = `# node.yaml
 The configuration of one node, which ` + "`edgereel node --config node.yaml`" + ` reads. This page is generated from the code (` +
 	"`go test ./node/config -update`" + `). ` + "`edgereel dev --data DIR`" + ` writes three complete examples into DIR/nodes.
 
-An unknown key, a value of the wrong type and a conflict between two keys are errors that name the key. Relative paths are resolved from the directory of the file.
+An unknown key, a value of the wrong type and a conflict between two keys are errors that name the key. Leading zeros do not change a number. Relative paths are resolved from the directory of the file.
 
 Environment variables override keys. For example, EDGEREEL_LIMITS_QUEUE overrides limits.queue. EDGEREEL_NODE, EDGEREEL_REGION, EDGEREEL_DATA and EDGEREEL_ROLES override the top-level keys with those names. Separate the items of a string list with commas. Lists of sections and storage.archive can be set only in the file. An empty variable is ignored. A key that sets a protection, such as limits.floor_rtp, is refused if it has no value.
 

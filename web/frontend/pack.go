@@ -10,6 +10,8 @@ import (
 	"io/fs"
 	"os"
 	"strings"
+
+	"github.com/edgereel/edgereel/internal/bounded"
 )
 
 var errZipTooLarge = fmt.Errorf("the front end's zip is larger than %d MiB", MaxZipBytes>>20)
@@ -28,7 +30,7 @@ func Load(path string) (archive []byte, err error) {
 	case info.Size() > MaxZipBytes:
 		err = errZipTooLarge
 	default:
-		archive, err = os.ReadFile(path)
+		archive, err = bounded.ReadFile(path, MaxZipBytes)
 	}
 	if err == nil {
 		err = Check(bytes.NewReader(archive), int64(len(archive)))

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 
+	"github.com/edgereel/edgereel/internal/bounded"
 	"github.com/edgereel/edgereel/internal/textfile"
 )
 
@@ -31,10 +32,9 @@ func Compact(r io.Reader) ([]byte, error) {
 }
 
 func readObject(r io.Reader) (members map[string]any, err error) {
-	limited := &io.LimitedReader{R: r, N: maxSavedBytes + 1}
-	text, err := textfile.Read(limited)
+	text, err := textfile.ReadUpTo(r, maxSavedBytes)
 	switch {
-	case limited.N == 0:
+	case errors.Is(err, bounded.ErrTooLarge):
 		return nil, errTooLarge
 	case err != nil:
 		return nil, err

@@ -20,6 +20,7 @@ import (
 	"github.com/edgereel/edgereel/analytics/settings"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/cmd/internal/bench"
+	"github.com/edgereel/edgereel/internal/bounded"
 )
 
 // Analytics is the part of `edgereel analytics` that needs the sinks' libraries.
@@ -127,7 +128,11 @@ func (c *analyticsStatus) fetch(ctx context.Context) (status analytics.Status, e
 	if res.StatusCode != http.StatusOK {
 		return status, fmt.Errorf("the response has status %d", res.StatusCode)
 	}
-	err = json.NewDecoder(res.Body).Decode(&status)
+	text, err := bounded.Read(res.Body, bounded.TextBytes)
+	if err != nil {
+		return status, fmt.Errorf("read the response: %w", err)
+	}
+	err = json.Unmarshal(text, &status)
 	return status, err
 }
 

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"bufio"
 	"cmp"
 	"context"
 	"errors"
@@ -16,6 +15,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/cmd/internal/admin"
+	"github.com/edgereel/edgereel/internal/bounded"
 	"github.com/edgereel/edgereel/internal/durable"
 	"github.com/edgereel/edgereel/node/backup"
 	"github.com/edgereel/edgereel/node/backup/lineage"
@@ -204,8 +204,8 @@ func (b *backupRestore) askRole(std *streams) error {
 		return nil
 	}
 	fmt.Fprint(std.err, "A takeover replaces production, whose old hosts then refuse writes. A copy is for tests.\nType takeover or copy: ")
-	line, _ := bufio.NewReader(std.in).ReadString('\n')
-	role := lineage.Role(strings.ToLower(strings.TrimSpace(line)))
+	line, _ := bounded.Answer(std.in)
+	role := lineage.Role(strings.ToLower(line))
 	if role != lineage.Takeover && role != lineage.Copy {
 		return usage("nothing was restored: type takeover or copy, or pass it as --as")
 	}
@@ -222,7 +222,7 @@ func (b *backupRestore) confirm(std *streams, cluster string) error {
 
 func confirmCluster(std *streams, which, cluster string) error {
 	fmt.Fprintf(std.err, "Type the ID of %s to continue: ", which)
-	if line, _ := bufio.NewReader(std.in).ReadString('\n'); strings.TrimSpace(line) != cluster {
+	if line, _ := bounded.Answer(std.in); line != cluster {
 		return fmt.Errorf("%w: type %s, or pass --yes to run without a prompt", errNotConfirmed, cluster)
 	}
 	return nil

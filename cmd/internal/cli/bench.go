@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/cmd/internal/bench"
+	"github.com/edgereel/edgereel/internal/bounded"
+	"github.com/edgereel/edgereel/node/releases/push"
 )
 
 // benchGroup is `edgereel bench`.
@@ -50,7 +52,7 @@ func (b *benchWasm) Run(ctx context.Context, std *streams) error {
 		return usage("--seconds must be at most 3600 (one hour), not %d", b.Seconds)
 	}
 	cfg := bench.Config{Duration: time.Duration(b.Seconds) * time.Second}
-	module, err := os.ReadFile(b.Go)
+	module, err := bounded.ReadFile(b.Go, push.MaxModuleBytes)
 	switch {
 	case err == nil:
 		cfg.GoModule = module

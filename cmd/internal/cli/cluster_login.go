@@ -6,7 +6,6 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -18,6 +17,7 @@ import (
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/cmd/internal/admin"
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
+	"github.com/edgereel/edgereel/internal/bounded"
 	"github.com/edgereel/edgereel/internal/devname"
 )
 
@@ -50,7 +50,7 @@ func ticketWord(ctx context.Context, h *admin.Client, text string) (string, erro
 // from standard input.
 func readTicket(std *streams, word string) (t clusterfile.Ticket, claims token.Claims, err error) {
 	if word == "-" {
-		text, err := io.ReadAll(io.LimitReader(std.in, 64<<10))
+		text, err := bounded.Read(std.in, bounded.TextBytes)
 		if err != nil {
 			return t, claims, fmt.Errorf("read the token: %w", err)
 		}

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +10,7 @@ import (
 	"text/tabwriter"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/bounded"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/recovery/rebuild"
 	"github.com/edgereel/edgereel/node/shards/placement"
@@ -164,8 +164,8 @@ and this node cannot tell how many there are. The seeds of open sessions become
 invalid, and open rounds are frozen until they are resolved. The other survivors
 cannot rejoin with their old data.
 Type the id of the new cluster to continue: `)
-	line, err := bufio.NewReader(std.in).ReadString('\n')
-	if strings.TrimSpace(line) != r.To {
+	line, err := bounded.Answer(std.in)
+	if line != r.To {
 		if errors.Is(err, io.EOF) {
 			return fmt.Errorf("%w: standard input is closed; pass --yes to run without a prompt", errNotConfirmed)
 		}

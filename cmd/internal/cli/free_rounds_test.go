@@ -15,7 +15,9 @@ func TestReadPlayerList(t *testing.T) {
 		"\xff\xfea\x00\r\x00\n\x00b\x00":             "a,b",
 		"anna\nj\xfcrgen":                            "line 2: the text is not UTF-8: save the file as UTF-8",
 		strings.Repeat("anna,", 30):                  "line 1 has more than 128 bytes: put one player id on each line",
-		"#\n":                                        "the list has no players",
+		"\xff\xfea\x00\r\x00\n\x0012345\n": "line 2: text in another encoding seems to have been added to this UTF-16 file: " +
+			"check that line, and save the file as UTF-8",
+		"#\n": "the list has no players",
 	} {
 		players, err := readPlayerList("-", strings.NewReader(text))
 		if err != nil {

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"os"
 	"slices"
 	"strings"
 	"text/tabwriter"
@@ -19,7 +18,9 @@ import (
 	"github.com/edgereel/edgereel/cmd/internal/admin"
 	"github.com/edgereel/edgereel/gamelogic/record"
 	"github.com/edgereel/edgereel/gamelogic/table"
+	"github.com/edgereel/edgereel/internal/bounded"
 	"github.com/edgereel/edgereel/internal/textfile"
+	"github.com/edgereel/edgereel/node/releases/push"
 )
 
 // ledgerGroup is `edgereel ledger`.
@@ -111,7 +112,7 @@ func (l *ledgerVerify) Run(ctx context.Context, std *streams) error {
 			cfg.TablePaths = append(cfg.TablePaths, path)
 			continue
 		}
-		game, err := os.ReadFile(path)
+		game, err := bounded.ReadFile(path, push.MaxModuleBytes)
 		if err != nil {
 			return fmt.Errorf("read the module: %w", err)
 		}
@@ -168,11 +169,14 @@ func onlyIncomplete(r *verify.Report) bool {
 		!slices.ContainsFunc(r.Shards, func(s verify.Shard) bool { return !s.HashEqual || s.SumMinor != 0 })
 }
 
+// maxHistoryBytes limits a history, all of which the verifier keeps in memory.
+const maxHistoryBytes = 2 << 30
+
 func readHistory(path string) ([]history.Record, error) {
 	if path == "" {
 		return nil, nil
 	}
-	text, err := textfile.ReadFile(path)
+	text, err := textfile.ReadFileUpTo(path, maxHistoryBytes)
 	if err != nil {
 		return nil, err
 	}

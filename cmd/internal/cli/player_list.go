@@ -1,15 +1,15 @@
 package cli
 
 import (
-	"bufio"
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"regexp"
 	"strconv"
 	"strings"
 
+	"github.com/edgereel/edgereel/internal/bounded"
 	"github.com/edgereel/edgereel/internal/textfile"
 )
 
@@ -17,24 +17,20 @@ import (
 // skips blank lines, duplicates, and comments that start with "# ".
 func readPlayerList(path string, stdin io.Reader) ([]string, error) {
 	const maxPlayers = 1_000_000
-	in := stdin
-	if path != "-" {
-		file, err := os.Open(path)
-		if err != nil {
-			return nil, err
-		}
-		defer func() { _ = file.Close() }() // it was only read
-		in = file
+	text, err := readListText(path, stdin)
+	if err != nil {
+		return nil, err
 	}
 	var players []string
 	seen := map[string]bool{}
-	lines := bufio.NewScanner(textfile.NewReader(in))
-	for number := 1; lines.Scan(); number++ {
-		id := strings.TrimSpace(lines.Text())
+	number := 0
+	for line := range bytes.Lines(text) {
+		number++
+		id := string(bytes.TrimSpace(line))
 		if id == "" || strings.HasPrefix(id+" ", "# ") || seen[id] {
 			continue
 		}
-		if err := textfile.CheckLine(lines.Bytes()); err != nil {
+		if err := textfile.CheckLine(line); err != nil {
 			return nil, fmt.Errorf("line %d: %w", number, err)
 		}
 		if problem := playerLineProblem(id); problem != "" {
@@ -45,13 +41,24 @@ func readPlayerList(path string, stdin io.Reader) ([]string, error) {
 		}
 		players, seen[id] = append(players, id), true
 	}
-	if err := lines.Err(); err != nil {
-		return nil, fmt.Errorf("read one player id per line: %w", err)
-	}
 	if len(players) == 0 {
 		return nil, errors.New("the list has no players")
 	}
 	return players, nil
+}
+
+// readListText keeps bytes that are not UTF-8, because they may be in a comment.
+func readListText(path string, stdin io.Reader) (raw []byte, err error) {
+	const maxListBytes = 256 << 20
+	if path == "-" {
+		raw, err = bounded.Read(stdin, maxListBytes)
+	} else {
+		raw, err = bounded.ReadFile(path, maxListBytes)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return textfile.Decode(raw)
 }
 
 var roundedNumber = regexp.MustCompile(`^\d([.,]\d+[Ee][+-]?|[Ee]\+)\d+$`)

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/edgereel/edgereel/api/token"
+	"github.com/edgereel/edgereel/internal/bounded"
 	"github.com/edgereel/edgereel/internal/devname"
 	"github.com/edgereel/edgereel/internal/durable"
 )
@@ -42,7 +43,7 @@ func (c *choices) choose(path string) {
 
 func readChoices() (c choices) {
 	if path, err := cacheFile(choicesFile); err == nil {
-		text, _ := os.ReadFile(path)
+		text, _ := bounded.ReadFile(path, bounded.TextBytes)
 		_ = json.Unmarshal(text, &c) // without the record, nothing counts as chosen
 	}
 	return c

@@ -17,6 +17,7 @@ import (
 	"strings"
 
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/internal/bounded"
 	"github.com/edgereel/edgereel/internal/durable"
 	"github.com/edgereel/edgereel/internal/textfile"
 )
@@ -30,6 +31,10 @@ const EnvName = "EDGEREEL_CLUSTER"
 
 // SigningKeyEnvName is the environment variable that overrides File.SigningKey.
 const SigningKeyEnvName = "EDGEREEL_SIGNING_KEY"
+
+// DevOperatorFile is the cluster file whose token has only the role operator. `edgereel dev` writes
+// it next to its own.
+const DevOperatorFile = "operator.json"
 
 // File is the content of a cluster file.
 type File struct {
@@ -175,7 +180,7 @@ func (f *File) ClientConfig() (client.Config, error) {
 	if err != nil || path == "" {
 		return cfg, err
 	}
-	text, err := os.ReadFile(path) //nolint:gosec // the user names their own key file
+	text, err := bounded.ReadFile(path, bounded.TextBytes)
 	if err != nil {
 		return cfg, fmt.Errorf("read the signing key: %w; correct $%s, or signing_key in %s", err, SigningKeyEnvName, f.Path)
 	}
@@ -254,7 +259,7 @@ func savedDefault() (string, error) {
 	if err != nil {
 		return "", ErrNone // without a home directory, no default can be stored
 	}
-	text, err := os.ReadFile(note)
+	text, err := bounded.ReadFile(note, bounded.TextBytes)
 	if errors.Is(err, fs.ErrNotExist) {
 		return "", ErrNone
 	}

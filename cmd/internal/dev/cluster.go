@@ -13,6 +13,7 @@ import (
 
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
+	"github.com/edgereel/edgereel/internal/bounded"
 )
 
 const (
@@ -327,7 +328,7 @@ func (c *cluster) awaitEnd(limit time.Duration) bool {
 
 // readPID returns the process ID in a PID file, or 0 if it cannot be read.
 func readPID(path string) int {
-	text, err := os.ReadFile(path)
+	text, err := bounded.ReadFile(path, bounded.TextBytes)
 	if err != nil {
 		return 0
 	}

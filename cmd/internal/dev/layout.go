@@ -14,7 +14,9 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/api/dsse"
+	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
 	"github.com/edgereel/edgereel/cmd/internal/nodecmd"
+	"github.com/edgereel/edgereel/internal/bounded"
 	"github.com/edgereel/edgereel/internal/devname"
 	"github.com/edgereel/edgereel/internal/durable"
 	"github.com/edgereel/edgereel/node/config"
@@ -104,10 +106,11 @@ func (l *layout) openFronts() error {
 func (l layout) nodeDir(i int) string    { return l.Node(sites[i].node) }
 func (l layout) configFile(i int) string { return l.Config(sites[i].node) }
 func (l layout) logFile(i int) string    { return filepath.Join(l.nodeDir(i), "node.log") }
-func (l layout) pidFile(i int) string    { return filepath.Join(l.nodeDir(i), "data", nodecmd.PIDFile) }
-func (l layout) operatorFile() string    { return filepath.Join(l.dir, "operator.json") }
-func (l layout) clusterFile() string     { return filepath.Join(l.dir, "cluster.json") }
-func (l layout) studioKey() string       { return filepath.Join(l.dir, "keys", studioKey) }
+func (l layout) pidFile(i int) string { return filepath.Join(l.nodeDir(i), "data", nodecmd.PIDFile) }
+
+func (l layout) operatorFile() string { return filepath.Join(l.dir, clusterfile.DevOperatorFile) }
+func (l layout) clusterFile() string  { return filepath.Join(l.dir, "cluster.json") }
+func (l layout) studioKey() string    { return filepath.Join(l.dir, "keys", studioKey) }
 
 func (l layout) public(i int) string { return address(l.state.Ports[i].Public) }
 func (l layout) admin(i int) string  { return address(l.state.Ports[i].Admin) }
@@ -152,7 +155,7 @@ func (l *layout) loadState(basePort, shards int) error {
 		return fmt.Errorf("--shards must be between %d and %d", len(sites), provision.MaxShards)
 	}
 	path := filepath.Join(l.dir, stateFile)
-	text, err := os.ReadFile(path)
+	text, err := bounded.ReadFile(path, bounded.TextBytes)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return l.newState(path, basePort, shards)

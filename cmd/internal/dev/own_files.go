@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/edgereel/edgereel/internal/bounded"
 	"github.com/edgereel/edgereel/internal/devname"
 	"github.com/edgereel/edgereel/node/trust/provision"
 	"github.com/edgereel/edgereel/transport"
@@ -30,7 +31,7 @@ func ownFiles(dir string) (own, shared []string) {
 func refuseForeign(dir string) error {
 	const advice = "use an empty directory or that of an earlier dev cluster"
 	var saved state
-	text, _ := os.ReadFile(filepath.Join(dir, stateFile))
+	text, _ := bounded.ReadFile(filepath.Join(dir, stateFile), bounded.TextBytes)
 	isSandbox := json.Unmarshal(text, &saved) == nil && devname.Is(saved.Cluster)
 	own, shared := ownFiles(dir)
 	if nodes, _ := os.ReadDir(shared[0]); len(nodes) > 0 && len(text) == 0 {

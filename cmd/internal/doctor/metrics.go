@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"time"
 
@@ -15,6 +14,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/cmd/internal/admin"
+	"github.com/edgereel/edgereel/internal/bounded"
 	"github.com/edgereel/edgereel/internal/wait"
 	"github.com/edgereel/edgereel/transport/sockets"
 )
@@ -97,7 +97,7 @@ func scrape(ctx context.Context, admin string) ([]byte, error) {
 	if response.StatusCode != http.StatusOK {
 		return nil, fmt.Errorf("%s returned %s", request.URL, response.Status)
 	}
-	return io.ReadAll(io.LimitReader(response.Body, maxMetricsBytes))
+	return bounded.Read(response.Body, maxMetricsBytes)
 }
 
 // gauge returns the sum of a gauge over all its labels. ok is false if the metric is

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -17,6 +16,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/internal/bounded"
 	"github.com/edgereel/edgereel/internal/wait"
 	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/backup/restore"
@@ -117,7 +117,7 @@ func (d *Drill) start(ctx context.Context) (string, error) {
 	if err := s.startNode(ctx, cfg, d.job.Reader().Keys.SegmentRecords); err != nil {
 		return "", err
 	}
-	ca, err := os.ReadFile(s.folder.CA())
+	ca, err := bounded.ReadFile(s.folder.CA(), bounded.TextBytes)
 	if err != nil {
 		return "", err
 	}

@@ -7,15 +7,14 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"net"
 	"net/http"
-	"os"
 	"strings"
 	"sync"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/bounded"
 	"github.com/edgereel/edgereel/internal/stall"
 	"github.com/edgereel/edgereel/node/config"
 )
@@ -133,7 +132,7 @@ func (p *process) reconfigure(ctx context.Context, n Node, dryRun bool) ([]confi
 }
 
 func digestOf(ctx context.Context, path string) (string, error) {
-	text, err := stall.OnFile(ctx, path, func() ([]byte, error) { return os.ReadFile(path) })
+	text, err := stall.OnFile(ctx, path, func() ([]byte, error) { return bounded.ReadFile(path, bounded.TextBytes) })
 	return fmt.Sprintf("%x", sha256.Sum256(text)), err
 }
 
@@ -163,7 +162,7 @@ func Reload(ctx context.Context, path string, dryRun bool) (r Reloaded, _ error)
 	if response.StatusCode == http.StatusNotFound {
 		return r, fmt.Errorf("the node at %s is still starting: retry when it is ready", cfg.Addresses.Admin)
 	}
-	text, err := io.ReadAll(io.LimitReader(response.Body, 1<<20))
+	text, err := bounded.Read(response.Body, bounded.TextBytes)
 	if err != nil {
 		return r, fmt.Errorf("%w: %w", ErrAnswerLost, err)
 	}

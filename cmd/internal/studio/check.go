@@ -7,10 +7,10 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"os"
 	"time"
 
 	"github.com/edgereel/edgereel/gamelogic/gate"
+	"github.com/edgereel/edgereel/internal/bounded"
 	"github.com/edgereel/edgereel/internal/durable"
 )
 
@@ -122,7 +122,8 @@ func (k *Check) useCheckpoint(cfg *gate.Config, p *Progress) error {
 	if k.Checkpoint == "" {
 		return nil
 	}
-	saved, err := os.ReadFile(k.Checkpoint)
+	const maxCheckpointBytes = 1 << 30
+	saved, err := bounded.ReadFile(k.Checkpoint, maxCheckpointBytes)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("read the checkpoint: %w", err)
 	}

@@ -98,6 +98,9 @@ Examples:
   edgereel studio replay --module game.wasm --round 0cb30b8a8b7d663d33639ba1b41011ae-41`
 }
 
+// maxRecordBytes limits a round's record or proof.
+const maxRecordBytes = 256 << 20
+
 // ReadText reads the file that --record names. If the name is "-", it uses the given reader instead.
 func (p *Replay) ReadText(in io.Reader) ([]byte, error) {
 	if p.Record != "-" {
@@ -108,7 +111,7 @@ func (p *Replay) ReadText(in io.Reader) ([]byte, error) {
 		defer func() { _ = f.Close() }() // only read
 		in = f
 	}
-	text, err := textfile.Read(io.LimitReader(in, 256<<20))
+	text, err := textfile.ReadUpTo(in, maxRecordBytes)
 	if err != nil {
 		return nil, fmt.Errorf("read the record: %w", err)
 	}

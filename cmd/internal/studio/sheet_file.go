@@ -8,6 +8,7 @@ import (
 	"os"
 
 	"github.com/edgereel/edgereel/gamelogic/gate"
+	"github.com/edgereel/edgereel/internal/bounded"
 	"github.com/edgereel/edgereel/internal/textfile"
 )
 
@@ -37,7 +38,7 @@ func writeSheet(path string, sheet *gate.PAR, out io.Writer, p *Progress) error 
 // readSheet returns a PAR sheet's bytes as they were saved, because reports and releases have their
 // digest. It fails if they are not readable text.
 func readSheet(path string) ([]byte, error) {
-	saved, err := os.ReadFile(path)
+	saved, err := bounded.ReadFile(path, bounded.TextBytes)
 	if err != nil {
 		return nil, err
 	}

@@ -8,6 +8,7 @@
 package studio
 
 import (
+	"bytes"
 	"context"
 	"encoding/hex"
 	"encoding/json"
@@ -21,6 +22,7 @@ import (
 	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/gamelogic/table"
 	"github.com/edgereel/edgereel/games"
+	"github.com/edgereel/edgereel/internal/bounded"
 )
 
 // ErrNo means that the command printed its report and the result is negative, for
@@ -97,9 +99,7 @@ func read(path string) ([]byte, error) {
 	}
 	file, err := io.ReadAll(io.LimitReader(f, mostModule))
 	if err == nil && table.Is(file) {
-		var rest []byte
-		rest, err = io.ReadAll(io.LimitReader(f, mostTable-mostModule))
-		file = append(file, rest...)
+		file, err = bounded.Read(io.MultiReader(bytes.NewReader(file), f), mostTable)
 	}
 	if err := errors.Join(err, f.Close()); err != nil {
 		return nil, fmt.Errorf("read the module: %w", err)

@@ -11,6 +11,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/internal/yamledit"
 	"github.com/edgereel/edgereel/node/backup"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/shards/placement"
@@ -181,7 +182,7 @@ func (r *run) joinVoter(ctx context.Context, n provision.Node) error {
 // withHostSettings adds to a joining node's configuration what a join leaves to the administrator.
 func withHostSettings(text []byte, n provision.Node) ([]byte, error) {
 	var cfg config.Config
-	if err := yaml.Unmarshal(text, &cfg); err != nil {
+	if err := yamledit.Unmarshal(text, &cfg); err != nil {
 		return nil, fmt.Errorf("read the configuration that the cluster sent: %w", err)
 	}
 	old := n.Config

@@ -8,8 +8,7 @@ import (
 	"slices"
 	"strconv"
 
-	"go.yaml.in/yaml/v3"
-
+	"github.com/edgereel/edgereel/internal/yamledit"
 	"github.com/edgereel/edgereel/node/backup/lineage"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/trust/provision"
@@ -140,7 +139,7 @@ func (j *Job) Omitted(plan provision.Plan) (settings []byte, edges []string, _ e
 
 // settings returns the cluster-wide part of the old cluster's node.yaml.
 func (j *Job) settings() (old config.Config, _ error) {
-	if err := yaml.Unmarshal(j.newest.Keys.Settings, &old); err != nil {
+	if err := yamledit.Unmarshal(j.newest.Keys.Settings, &old); err != nil {
 		return old, fmt.Errorf("read the settings in the backup: %w", err)
 	}
 	return old, nil

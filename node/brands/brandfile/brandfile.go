@@ -34,17 +34,13 @@ func (i *Integer) UnmarshalYAML(node *yaml.Node) error {
 
 // decode also returns the keys that the file turns off, for SetBrandRequest.allow_removal.
 func decode(r io.Reader, into any) (turnedOff []string, _ error) {
-	limited := &io.LimitedReader{R: r, N: maxFileBytes + 1}
-	text, err := textfile.Read(limited)
-	switch {
-	case limited.N == 0:
-		return nil, fmt.Errorf("the file is larger than the limit of %d bytes", maxFileBytes)
-	case err != nil:
+	text, err := textfile.ReadUpTo(r, maxFileBytes)
+	if err != nil {
 		return nil, err
 	}
 	var document any
 	if err = yamledit.Decode(text, into, "docs/reference/brands.md"); err == nil {
-		err = cmp.Or(yamledit.RefuseBlankKeys(text), yaml.Unmarshal(text, &document))
+		err = cmp.Or(yamledit.RefuseBlankKeys(text), yamledit.Unmarshal(text, &document))
 	}
 	return api.KeysTurnedOff(document), err
 }

@@ -15,6 +15,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/bounded"
 	"github.com/edgereel/edgereel/internal/csvtext"
 	"github.com/edgereel/edgereel/internal/textfile"
 	"github.com/edgereel/edgereel/node/seamless/walletcheck"
@@ -108,7 +109,7 @@ type Row struct {
 // ReadFile reads CSV text with the separators and number formats that spreadsheets save. Only the
 // cells that it uses must be UTF-8.
 func ReadFile(in io.Reader, format Format) (*File, error) {
-	text, err := readText(in)
+	text, err := readText(in, maxFileBytes, "export a shorter period")
 	if err != nil {
 		return nil, err
 	}
@@ -156,14 +157,15 @@ func ReadFile(in io.Reader, format Format) (*File, error) {
 }
 
 // readText returns a file's text with line feeds. Its cells may have bytes that are not UTF-8.
-func readText(in io.Reader) ([]byte, error) {
-	raw, err := io.ReadAll(io.LimitReader(in, maxFileBytes+1))
+// ifTooLarge says what to do about a file that exceeds the limit.
+func readText(in io.Reader, limitBytes int64, ifTooLarge string) ([]byte, error) {
+	raw, err := bounded.Read(in, limitBytes)
 	begins := func(magic string) bool { return bytes.HasPrefix(raw, []byte(magic)) }
 	switch {
+	case errors.Is(err, bounded.ErrTooLarge):
+		return nil, fmt.Errorf("%w: %s", err, ifTooLarge)
 	case err != nil:
 		return nil, err
-	case len(raw) > maxFileBytes:
-		return nil, errors.New("the file is larger than 1 GiB: export a shorter period")
 	case begins("PK\x03\x04"), begins("\xd0\xcf\x11\xe0"), begins("\x1f\x8b"):
 		return nil, errors.New("the file is a workbook or an archive: unpack it, or save it as CSV")
 	}

@@ -35,7 +35,8 @@ var (
 // ReadUndone reads undone-cash.csv, also after a spreadsheet has sorted and saved it. It returns
 // each wallet's payments in their original order.
 func ReadUndone(in io.Reader) (payments []UndonePayment, _ error) {
-	text, err := readText(in)
+	const maxUndoneBytes = 256 << 20 // about a million payments
+	text, err := readText(in, maxUndoneBytes, "split it, and keep each wallet's rows in one file")
 	if err != nil {
 		return nil, err
 	}

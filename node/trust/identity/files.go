@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/bounded"
 	"github.com/edgereel/edgereel/internal/stall"
 	"github.com/edgereel/edgereel/internal/wait"
 )
@@ -39,7 +40,7 @@ func (f File) fingerprint(ctx context.Context) (all string, _ error) {
 			if err != nil {
 				return err.Error(), nil //nolint:nilerr // the error is the file's state
 			}
-			content, err := os.ReadFile(path)
+			content, err := bounded.ReadFile(path, bounded.TextBytes)
 			return fmt.Sprintln(info.Mode(), sha256.Sum256(content), err), nil
 		})
 		if err != nil {

@@ -10,11 +10,10 @@ import (
 	"slices"
 	"time"
 
-	"go.yaml.in/yaml/v3"
-
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/internal/durable"
 	"github.com/edgereel/edgereel/internal/secretfile"
+	"github.com/edgereel/edgereel/internal/yamledit"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/seeds"
 	"github.com/edgereel/edgereel/storage"
@@ -132,7 +131,7 @@ func (h Host) key(earlier string) ([]byte, error) {
 
 func (h Host) install(cfg config.Config, key []byte, res *edgereelv1.JoinResponse) (_ config.Config, err error) {
 	var sent config.Config
-	if err := yaml.Unmarshal(res.GetFiles()[ConfigFile], &sent); err != nil {
+	if err := yamledit.Unmarshal(res.GetFiles()[ConfigFile], &sent); err != nil {
 		return cfg, fmt.Errorf("read the configuration that the cluster sent: %w", err)
 	}
 	if cfg.Node == "" {

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/bounded"
 	"github.com/edgereel/edgereel/internal/durable"
 	"github.com/edgereel/edgereel/internal/secretfile"
 	"github.com/edgereel/edgereel/node/config"
@@ -100,7 +101,7 @@ func (s *Store) readFolder(from *sources) {
 		}
 	}
 	from.nodeKeys, from.nodeKeysErr = s.readNodeKeys()
-	if chain, err := os.ReadFile(s.Path(transport.CertFile)); err == nil {
+	if chain, err := bounded.ReadFile(s.Path(transport.CertFile), bounded.TextBytes); err == nil {
 		from.renewed = chain
 	}
 }

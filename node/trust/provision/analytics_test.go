@@ -3,6 +3,7 @@ package provision
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -44,4 +45,52 @@ analytics: {url: "https://analytics.example", secret_file: report.secret}`
 			t.Errorf("voter %t inherits %+v: %v", votes, cfg.Analytics, err)
 		}
 	}
+}
+
+func TestPlan_RefusesClearTextReportsExceptInARestore(t *testing.T) {
+	path := writeThreeNodePlan(t, `operators: [{id: acme, jurisdiction: MT}]
+analytics: {url: "http://analytics.example", secret_file: report.secret}`)
+	if _, err := ReadPlan(path); err == nil || !strings.Contains(err.Error(), "analytics.url: must start with https://") {
+		t.Errorf("a new cluster: %v", err)
+	}
+	plan, err := ReadRestorePlan(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	made, err := Prepare(Folder(t.TempDir()), plan, time.Now())
+	if err == nil {
+		_, err = config.Load(made.Config("a"))
+	}
+	if err != nil {
+		t.Errorf("the voter cannot start: %v", err)
+	}
+}
+
+func TestPlan_NumbersAreDecimal(t *testing.T) {
+	plan, err := ReadPlan(writeThreeNodePlan(t, "shards: 012\noperators: [{id: 007, jurisdiction: DE, min_cycle_ms: 05000}]"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if brand := plan.Nodes[0].Config.Operators[0]; brand.ID != "007" || brand.MinCycleMS != 5000 || plan.Shards != 12 {
+		t.Errorf("there are %d shards, and the brand is %+v", plan.Shards, brand)
+	}
+	_, err = ReadPlan(writeThreeNodePlan(t, "operators: [{id: acme, jurisdiction: DE, min_cycle_ms: 2.5}]"))
+	if err == nil || !strings.Contains(err.Error(), "2.5 is not a whole number") {
+		t.Errorf("a fraction: %v", err)
+	}
+}
+
+func writeThreeNodePlan(t *testing.T, settings string) string {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "plan.yaml")
+	const nodes = `cluster: prod
+nodes:
+  - {node: a, region: a, address: "a.example:7443"}
+  - {node: b, region: b, address: "b.example:7443"}
+  - {node: c, region: c, address: "c.example:7443"}
+`
+	if err := os.WriteFile(path, []byte(nodes+settings), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return path
 }

@@ -1,7 +1,6 @@
 package provision
 
 import (
-	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
@@ -52,6 +51,9 @@ func ReadPlan(path string) (Plan, error) {
 	plan, err := readPlan(path, false)
 	for i, n := range plan.Nodes {
 		plan.Nodes[i].Config.Approvals = cmp.Or(n.Config.Approvals, config.ApprovalsByToken)
+		if err := n.Config.Analytics.CheckEncrypted(); err != nil {
+			return Plan{}, &config.Error{File: path, Problems: syntaxProblems(err)}
+		}
 	}
 	return plan, err
 }
@@ -74,9 +76,7 @@ func readPlan(path string, grown bool) (Plan, error) {
 
 func parsePlan(path string, text []byte, grown bool) (Plan, error) {
 	var file planFile
-	decoder := yaml.NewDecoder(bytes.NewReader(text))
-	decoder.KnownFields(true)
-	if err := decoder.Decode(&file); err != nil && !errors.Is(err, io.EOF) {
+	if err := yamledit.UnmarshalStrict(text, &file); err != nil && !errors.Is(err, io.EOF) {
 		return Plan{}, &config.Error{File: path, Problems: syntaxProblems(err)}
 	}
 	plan, problems := file.plan(grown)

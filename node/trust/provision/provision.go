@@ -26,11 +26,10 @@ import (
 	"slices"
 	"time"
 
-	"go.yaml.in/yaml/v3"
-
 	"github.com/edgereel/edgereel/api/token"
 	"github.com/edgereel/edgereel/internal/secretfile"
 	"github.com/edgereel/edgereel/internal/textfile"
+	"github.com/edgereel/edgereel/internal/yamledit"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/seeds"
 	"github.com/edgereel/edgereel/transport"
@@ -104,7 +103,7 @@ func (f Folder) Config(name string) string { return filepath.Join(f.Node(name), 
 func (f Folder) Load(name string) (cfg config.Config, _ error) {
 	text, err := textfile.ReadFile(f.Config(name))
 	if err == nil {
-		err = yaml.Unmarshal(text, &cfg)
+		err = yamledit.Unmarshal(text, &cfg)
 	}
 	if err != nil {
 		return cfg, fmt.Errorf("read the configuration of %s: %w", name, err)

@@ -11,6 +11,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/edgereel/edgereel/internal/yamledit"
 	"github.com/edgereel/edgereel/node/config"
 )
 
@@ -90,7 +91,7 @@ func hostPortOf(origin string) string {
 // plan's text even if it is invalid, so that an administrator can correct it.
 func ParseStoredPlan(stored []byte, cluster string) (plan Plan, text []byte, err error) {
 	var f planFile
-	if err := yaml.Unmarshal(stored, &f); err != nil {
+	if err := yamledit.Unmarshal(stored, &f); err != nil {
 		return plan, stored, fmt.Errorf("read the plan in the backup: %w", err)
 	}
 	f.Cluster = cluster

@@ -9,6 +9,7 @@ import (
 
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
+	"github.com/edgereel/edgereel/internal/bounded"
 	"github.com/edgereel/edgereel/storage/objectstore"
 )
 
@@ -61,6 +62,9 @@ func (f *fileCredentials) IsExpired() bool {
 
 func (f *fileCredentials) RetrieveWithCredContext(cc *credentials.CredContext) (credentials.Value, error) {
 	info, _ := os.Stat(f.Filename) // the read below reports the error
+	if info != nil && info.Size() > bounded.TextBytes {
+		return credentials.Value{}, fmt.Errorf("credentials_file %s: %w of 16 MiB", f.Filename, bounded.ErrTooLarge)
+	}
 	value, err := f.FileAWSCredentials.RetrieveWithCredContext(cc)
 	if _, unreadable := errors.AsType[*fs.PathError](err); unreadable {
 		return value, fmt.Errorf("read credentials_file: %s", err) //nolint:errorlint // ErrNotExist would be mistaken for a missing object

@@ -55,7 +55,7 @@ const maxSavedBytes = 1 << 20
 
 // Read reads a saved run.
 func Read(in io.Reader) (*Report, error) {
-	text, err := textfile.Read(io.LimitReader(in, maxSavedBytes))
+	text, err := textfile.ReadUpTo(in, maxSavedBytes)
 	if err != nil {
 		return nil, err
 	}
