@@ -3,9 +3,12 @@ package cli
 import (
 	"context"
 	"fmt"
+	"path/filepath"
 	"strings"
 
+	"github.com/edgereel/edgereel/api/token"
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
+	"github.com/edgereel/edgereel/internal/devname"
 )
 
 // clusterEnv is `edgereel cluster env`.
@@ -18,10 +21,8 @@ func (*clusterEnv) Help() string {
 first node, and NODES lists the addresses of all nodes, separated by spaces.
 CA is the path of the CA certificate. If the cluster file has them,
 it also prints OPERATOR_TOKEN, and the TOKEN and WALLET of the first player. The
-tokens are secrets. OPERATOR_TOKEN is the file's own token, which has every role after
-cluster init or dev: never give that one to a brand. dev also writes operator.json, a
-cluster file whose token has only the operator role. If the command fails, its output
-unsets the variables.
+tokens are secrets. OPERATOR_TOKEN is always limited to one brand, so an administrator's
+file gives none, except in dev. The output unsets the variables that it cannot set.
 
 Examples:
   eval "$(edgereel cluster env)"
@@ -40,21 +41,56 @@ func (c *clusterEnv) Run(ctx context.Context, std *streams) error {
 		fmt.Fprintln(std.out, "unset NODE NODES ADMIN CA OPERATOR_TOKEN TOKEN WALLET; false")
 		return err
 	}
-	variables := [][2]string{{"NODE", file.Nodes[0].API}, {"ADMIN", file.Nodes[0].Admin}, {"CA", file.CAFile()}, {"OPERATOR_TOKEN", file.OperatorToken}}
+	operatorToken := brandTokenOf(file)
+	if operatorToken == "" && file.OperatorToken != "" {
+		fmt.Fprintln(std.err, "note: OPERATOR_TOKEN is not set, because this file's token is not limited to one brand.\n"+
+			"Get one with: edgereel cluster issue-token BRAND --role operator")
+	}
+	var player clusterfile.Player
 	if len(file.Players) > 0 {
-		variables = append(variables, [2]string{"TOKEN", file.Players[0].Token}, [2]string{"WALLET", file.Players[0].Wallet})
+		player = file.Players[0]
 	}
 	var nodes []string
 	for _, n := range file.Nodes {
 		nodes = append(nodes, n.API)
 	}
-	variables = append(variables, [2]string{"NODES", strings.Join(nodes, " ")})
-	for _, v := range variables {
-		if v[1] != "" {
-			fmt.Fprintf(std.out, "export %s=%s\n", v[0], quoted(v[1]))
+	for _, v := range []struct{ name, value string }{
+		{"NODE", file.Nodes[0].API},
+		{"ADMIN", file.Nodes[0].Admin},
+		{"CA", file.CAFile()},
+		{"OPERATOR_TOKEN", operatorToken},
+		{"TOKEN", player.Token},
+		{"WALLET", player.Wallet},
+		{"NODES", strings.Join(nodes, " ")},
+	} {
+		if v.value == "" {
+			fmt.Fprintf(std.out, "unset %s\n", v.name) // it may be left from another cluster
+		} else {
+			fmt.Fprintf(std.out, "export %s=%s\n", v.name, quoted(v.value))
 		}
 	}
 	return nil
+}
+
+// brandTokenOf returns a token that may be handed to a brand, or "".
+func brandTokenOf(file *clusterfile.File) string {
+	if isBrandToken(file.OperatorToken) {
+		return file.OperatorToken
+	}
+	if !devname.Is(file.Cluster()) {
+		return ""
+	}
+	brand, err := clusterfile.Read(filepath.Join(filepath.Dir(file.Path), clusterfile.DevOperatorFile))
+	if err != nil || brand.Cluster() != file.Cluster() || !isBrandToken(brand.OperatorToken) {
+		return ""
+	}
+	return brand.OperatorToken
+}
+
+func isBrandToken(text string) bool {
+	claims, err := token.Peek(text)
+	reachesFurther := claims.HasRole(token.RoleAdmin) || claims.HasRole(token.RoleStudio)
+	return err == nil && claims.Tenant() == token.TenantBrand && !reachesFurther
 }
 
 // quoted quotes text as a single word for a POSIX shell.
