@@ -7,8 +7,8 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 
+	"github.com/edgereel/edgereel/internal/bounded"
 	"github.com/edgereel/edgereel/internal/durable"
 )
 
@@ -51,7 +51,8 @@ func (r *run) resume() error {
 	if r.cfg.Checkpoint == "" {
 		return nil
 	}
-	raw, err := os.ReadFile(r.cfg.Checkpoint)
+	const maxCheckpointBytes = 1 << 30
+	raw, err := bounded.ReadFile(r.cfg.Checkpoint, maxCheckpointBytes)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}

@@ -1,10 +1,10 @@
 package cli
 
 import (
-	"bufio"
 	"context"
 	"os"
-	"strings"
+
+	"github.com/edgereel/edgereel/internal/bounded"
 )
 
 // isInteractive reports whether a person can read a question and answer it.
@@ -17,8 +17,8 @@ func (s *streams) isInteractive() bool {
 func (s *streams) readLine(ctx context.Context) string {
 	typed := make(chan string, 1)
 	go func() {
-		line, _ := bufio.NewReader(s.in).ReadString('\n')
-		typed <- strings.TrimSpace(line)
+		line, _ := bounded.Answer(s.in)
+		typed <- line
 	}()
 	select {
 	case line := <-typed:

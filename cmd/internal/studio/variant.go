@@ -9,13 +9,13 @@ import (
 	"io"
 	"io/fs"
 	"maps"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/edgereel/edgereel/gamelogic/gate"
 	"github.com/edgereel/edgereel/gamelogic/tune"
+	"github.com/edgereel/edgereel/internal/bounded"
 	"github.com/edgereel/edgereel/internal/textfile"
 )
 
@@ -97,7 +97,7 @@ func (v variant) verify(module string) error {
 	if v.digest == "" {
 		return nil
 	}
-	wasm, err := os.ReadFile(module)
+	wasm, err := bounded.ReadFile(module, mostModule)
 	if err == nil && digestText(sha256.Sum256(wasm)) != v.digest {
 		return errors.New("the module differs from the one that was tuned, so the source, the compiler or its flags have changed: run `edgereel studio tune` again, or build it elsewhere with --out")
 	}
