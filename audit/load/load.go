@@ -349,8 +349,9 @@ func (p *player) topUp(ctx context.Context, amountMinor int64) error {
 	if err != nil {
 		return err
 	}
+	currency := p.cfg.Currencies.codeOf(p.seat.Wallet)
 	return p.outlast.retry(ctx, func() error {
-		return Deposit(ctx, p.c.Operator(p.cfg.OperatorToken), p.seat.Wallet, key, p.cfg.Currencies.codeOf(p.seat.Wallet), amountMinor)
+		return Deposit(ctx, p.c.Operator(p.cfg.OperatorToken), p.seat.Wallet, key, currency, amountMinor)
 	})
 }
 

@@ -152,7 +152,8 @@ func (f *freeRoundsList) Run(ctx context.Context, std *streams) error {
 	defer closeClient(c)
 	var found *edgereelv1.ListFreeRoundsResponse
 	err = nameWallet(file, c, f.Wallet, "").call(ctx, func(named namedWallet) (err error) {
-		found, err = c.Operator(file.OperatorToken).ListFreeRounds(ctx, &edgereelv1.ListFreeRoundsRequest{Wallet: named.id})
+		req := &edgereelv1.ListFreeRoundsRequest{Wallet: named.id}
+		found, err = c.Operator(file.OperatorToken).ListFreeRounds(ctx, req)
 		return err
 	})
 	if err != nil {

@@ -92,7 +92,9 @@ func (w *walletApprove) Run(ctx context.Context, std *streams) error {
 }
 
 // paymentRequest checks the wallet itself, because a node signs an approval without reading the ledger.
-func (w *walletApprove) paymentRequest(ctx context.Context, std *streams, name walletName) (*edgereelv1.ApprovePaymentRequest, error) {
+func (w *walletApprove) paymentRequest(
+	ctx context.Context, std *streams, name walletName,
+) (*edgereelv1.ApprovePaymentRequest, error) {
 	req := &edgereelv1.ApprovePaymentRequest{
 		TransactionId: w.Transaction, AmountMinor: w.Amount, OriginalTransactionId: w.Original,
 		Chargeback: w.Chargeback, Correction: w.Correction,
@@ -102,7 +104,7 @@ func (w *walletApprove) paymentRequest(ctx context.Context, std *streams, name w
 			return usage("your token cannot read the wallet: pass --currency, or use a token with the role read-players")
 		}
 		if !checked {
-			fmt.Fprintln(std.err, "note: your token cannot read the wallet, so only the payment will check its id and currency")
+			fmt.Fprintln(std.err, "note: your token cannot read the wallet, so only the payment will check it")
 		}
 		req.Wallet = named.id
 		if w.Amount != 0 {

@@ -80,7 +80,8 @@ func (n walletName) callWithCurrency(ctx context.Context, do func(namedWallet) e
 		// a payment that an earlier run has booked (PROTOCOL 9).
 		err := do(namedWallet{w.id, fallbackCurrency})
 		if err != nil && client.CodeOf(err) != client.CodeOf(unread) {
-			return fmt.Errorf("%w (your token cannot read the wallet: pass --currency unless it is in %s)", err, fallbackCurrency)
+			return fmt.Errorf("%w (your token cannot read the wallet: pass --currency unless it is in %s)",
+				err, fallbackCurrency)
 		}
 		return err
 	})
@@ -118,7 +119,8 @@ func (n walletName) currencyOf(ctx context.Context, id string) (string, error) {
 func (n walletName) ofPlayer(ctx context.Context) (namedWallet, error) {
 	player, err := n.reader.ListBlocks(ctx, n.text)
 	if client.CodeOf(err) == codeWrongRole {
-		return namedWallet{}, refusedLocally(codeWrongRole, "Pass the wallet's id, or use a token with the role read-players.",
+		return namedWallet{}, refusedLocally(codeWrongRole,
+			"Pass the wallet's id, or use a token with the role read-players.",
 			fmt.Errorf("%+q is not a wallet's id, and your token cannot look up players", n.text))
 	}
 	if err != nil {
@@ -127,7 +129,7 @@ func (n walletName) ofPlayer(ctx context.Context) (namedWallet, error) {
 	var matches []namedWallet
 	for _, id := range player.GetWallets() {
 		switch currency, err := n.currencyOf(ctx, id); {
-		case client.CodeOf(err) == codeUnknownWallet: // the directory has assigned the id, but the wallet was never opened
+		case client.CodeOf(err) == codeUnknownWallet: // it has an id, but was never opened
 		case err != nil:
 			return namedWallet{}, err
 		case n.currency == "" || n.currency == currency:
@@ -146,7 +148,8 @@ func (n walletName) noSingleWallet(matches []namedWallet) error {
 		if n.currency != "" {
 			missing += " in " + printable(n.currency)
 		}
-		return refusedLocally(codeUnknownPlayer, "Check the id and the cluster. Upper and lower case differ.", errors.New(missing))
+		return refusedLocally(codeUnknownPlayer, "Check the id and the cluster. Upper and lower case differ.",
+			errors.New(missing))
 	}
 	var choices []string
 	for _, w := range matches {

@@ -106,7 +106,7 @@ func (l *layout) openFronts() error {
 func (l layout) nodeDir(i int) string    { return l.Node(sites[i].node) }
 func (l layout) configFile(i int) string { return l.Config(sites[i].node) }
 func (l layout) logFile(i int) string    { return filepath.Join(l.nodeDir(i), "node.log") }
-func (l layout) pidFile(i int) string { return filepath.Join(l.nodeDir(i), "data", nodecmd.PIDFile) }
+func (l layout) pidFile(i int) string    { return filepath.Join(l.nodeDir(i), "data", nodecmd.PIDFile) }
 
 func (l layout) operatorFile() string { return filepath.Join(l.dir, clusterfile.DevOperatorFile) }
 func (l layout) clusterFile() string  { return filepath.Join(l.dir, "cluster.json") }
