@@ -33,8 +33,9 @@ func (d *desk) seen(op registry.Op) registry.Op {
 	return op
 }
 
-func canaryFor(n byte, shareX10000 uint32) registry.Op {
-	op := move("reels", n, registry.Canary)
+// canaryFor makes the third release a canary.
+func canaryFor(shareX10000 uint32) registry.Op {
+	op := move("reels", 3, registry.Canary)
 	op.Move.ShareX10000 = shareX10000
 	return op
 }
@@ -50,7 +51,7 @@ func TestETag_RefusesADecisionOnAnotherState(t *testing.T) {
 		says      string
 	}{
 		"another share": {
-			ops{canaryFor(3, 500)}, canaryFor(3, 100), ops{canaryFor(3, 10_000)}, "cy last set it to a canary for 100%",
+			ops{canaryFor(500)}, canaryFor(100), ops{canaryFor(10_000)}, "cy last set it to a canary for 100%",
 		},
 		"another version is promoted": {nil, to(3, registry.Live), ops{to(4, registry.Live)}, "1.4.0 is live"},
 		"the previous version is retired": {
@@ -58,11 +59,11 @@ func TestETag_RefusesADecisionOnAnotherState(t *testing.T) {
 		},
 		"a release goes live": {nil, to(3, registry.Retired), ops{to(3, registry.Live)}, "cy last set it to live"},
 		"a canary goes live": {
-			ops{canaryFor(3, 500)}, to(3, registry.RolledBack), ops{to(3, registry.Live)}, "set it to live",
+			ops{canaryFor(500)}, to(3, registry.RolledBack), ops{to(3, registry.Live)}, "set it to live",
 		},
 		"the same phase again": {
 			nil, to(3, registry.Live),
-			ops{canaryFor(3, 500), to(3, registry.RolledBack), to(3, registry.Approved)},
+			ops{canaryFor(500), to(3, registry.RolledBack), to(3, registry.Approved)},
 			"cy last set it to approved",
 		},
 		"someone else approves": {
@@ -125,7 +126,7 @@ func TestETag_IgnoresWhatADecisionDoesNotDependOn(t *testing.T) {
 
 func TestETag_OnlyTheSameDecisionIsARetry(t *testing.T) {
 	d := deskWithSuccession(t)
-	first := d.seen(canaryFor(3, 100))
+	first := d.seen(canaryFor(100))
 	first.Person = "ben"
 	first.Reason = "the same words"
 	apply := func(op registry.Op) registry.Result {
@@ -138,14 +139,14 @@ func TestETag_OnlyTheSameDecisionIsARetry(t *testing.T) {
 	if res := apply(first); res.Refusal != nil || res.Repeated {
 		t.Fatalf("the first attempt: %+v", res)
 	}
-	d.must(t, "cy", canaryFor(3, 200))
+	d.must(t, "cy", canaryFor(200))
 	if res := apply(first); !res.Repeated || d.state.Release("reels", "1.3.0").ShareX10000 != 200 {
 		t.Errorf("the retry: %+v", res)
 	}
 	for name, change := range map[string]func(*registry.Op){
 		"person": func(op *registry.Op) { op.Person = "cy" },
 		"token":  func(op *registry.Op) { op.Actor = "cy" },
-		"share":  func(op *registry.Op) { op.Move = canaryFor(3, 200).Move },
+		"share":  func(op *registry.Op) { op.Move = canaryFor(200).Move },
 	} {
 		other := first
 		change(&other)

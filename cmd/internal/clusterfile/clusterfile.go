@@ -234,7 +234,7 @@ func Write(path string, f *File) error {
 // inDevDirectory reports whether a cluster file's directory holds the state of `edgereel dev`.
 // If the file is then missing, the dev cluster was stopped.
 func inDevDirectory(path string) bool {
-	_, err := os.Stat(filepath.Join(filepath.Dir(path), "dev.json")) //nolint:gosec // the user names the file
+	_, err := os.Stat(filepath.Join(filepath.Dir(path), "dev.json"))
 	return err == nil
 }
 
@@ -267,7 +267,7 @@ func savedDefault() (string, error) {
 		return "", fmt.Errorf("find the default cluster: %w", err)
 	}
 	path := strings.TrimSpace(string(text))
-	if _, err := os.Stat(path); err != nil && !inDevDirectory(path) { //nolint:gosec // the path comes from the user's own cache directory
+	if _, err := os.Stat(path); err != nil && !inDevDirectory(path) {
 		return "", fmt.Errorf("the default cluster's file no longer exists (%s): start `edgereel dev` again, or pass --cluster FILE", path)
 	}
 	return path, nil
