@@ -82,6 +82,9 @@ func (x Interval) inverse() Interval {
 	return Interval{1 / p, x.Half / (p * p)}
 }
 
+// widened adds an independent error to the interval.
+func (x Interval) widened(half float64) Interval { return Interval{x.Value, math.Hypot(x.Half, half)} }
+
 // z99 is the two-sided 99% quantile of the normal distribution.
 const z99 = 2.5758293035489004
 

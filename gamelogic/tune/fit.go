@@ -20,6 +20,9 @@ const (
 	maxStages = 60
 )
 
+var errUnsettled = errors.New("the weights did not settle: the targets may depend on them too weakly, " +
+	"so allow other weights to change, or remove a target")
+
 // fit moves the shares of some variants towards their goals. It measures in stages of growing size,
 // and takes a step of Newton's method after each.
 type fit struct {
@@ -79,7 +82,7 @@ func (f *fit) run(ctx context.Context) error {
 		}
 		f.forget()
 	}
-	return errors.New("the weights did not settle: the targets may depend on them too weakly, so allow other weights to change, or remove a target")
+	return errUnsettled
 }
 
 func (f *fit) move() {
@@ -140,7 +143,7 @@ func (f *fit) ask(ctx context.Context, requests []request) ([]response, error) {
 		group.Go(func() (err error) {
 			sampler := <-f.samplers
 			if err = context.Cause(ctx); err == nil {
-				responses[i], err = exchange(sampler, r)
+				responses[i], err = sample(sampler, r)
 			}
 			f.samplers <- sampler
 			done <- err

@@ -44,13 +44,37 @@ func (m *mode) unmeasured() *mode {
 // cost returns the cost of a round, in the units of wins.
 func (m *mode) cost() float64 { return float64(m.stake) * float64(m.CostX100) / 100 }
 
-// after returns a figure after a change of the shares. The RTP's interval also allows for maximum
-// wins that have occurred too seldom, or not at all, which the replicates cannot show.
+// openings returns the rounds that each variant opens in a replicate.
+func (m *mode) openings(variants int) float64 { return math.Floor(m.size / float64(variants)) }
+
+// unseen returns the error in a probability that the spread of the replicates cannot show: an event
+// that is expected ln(200) times in all of them is absent from one stage in 200. It counts only a
+// variant's own rounds, because the weights of the others may make the event far rarer.
+func (m *mode) unseen() float64 {
+	variants := len(m.replicates[0].means)
+	return math.Log(200) / (m.openings(variants) * float64(len(m.replicates)))
+}
+
+// after returns a figure after a change of the shares. Its interval also allows for events that
+// have occurred too seldom, or equally often in all replicates. For the RTP, those are maximum wins.
 func (m *mode) after(e estimate, figure Figure, change []float64) Interval {
-	x := e.after(change)
 	if figure == RTP {
-		unseen := math.Log(200) * m.edges[len(m.edges)-1] / m.cost() / (m.size * float64(len(m.replicates)))
-		x.Half = math.Hypot(x.Half, unseen)
+		return e.after(change).widened(m.unseen() * m.edges[len(m.edges)-1] / m.cost())
 	}
-	return x
+	return e.after(change).widened(m.unseen())
+}
+
+// maxWinChance widens the measured probability of the maximum win. A bonus is played several times,
+// so one maximum win may stand for less than a round, but it shares the error of the bonus's odds.
+func (m *mode) maxWinChance(measured Interval, feature float64) Interval {
+	var weights, squares float64
+	for _, r := range m.replicates {
+		weights += r.maxWinWeights[0]
+		squares += r.maxWinWeights[1]
+	}
+	part := squares / weights
+	if feature > 0 {
+		part = min(1, max(part, measured.Value/feature))
+	}
+	return measured.widened(part * m.unseen())
 }

@@ -21,6 +21,19 @@ type Figures struct {
 	SD           float64   `json:"sd"`
 }
 
+// of returns a figure in the units of its target.
+func (x Figures) of(figure Figure) float64 {
+	switch {
+	case figure == RTP:
+		return x.RTP.Value
+	case figure == HitFrequency:
+		return x.HitFrequency.Value
+	case x.FeatureOneIn == nil:
+		return math.Inf(1)
+	}
+	return x.FeatureOneIn.Value
+}
+
 func (f *fit) tuned(v int, cfg *Config) Tuned {
 	shares := slices.Clone(f.shares[v])
 	for k, x := range f.changes[v] {
@@ -52,7 +65,9 @@ func (f *fit) tuned(v int, cfg *Config) Tuned {
 // describe returns a mode's figures after a change of the shares, and its entry of the PAR sheet.
 func (f *fit) describe(m *mode, v int, change []float64) (Figures, gate.PARMode) {
 	top := len(m.edges) - 1
-	x := Figures{Mode: m.Name, RTP: m.after(f.estimate(m, v, RTP), RTP, change), HitFrequency: f.estimate(m, v, HitFrequency).after(change)}
+	measured := func(figure Figure) Interval { return m.after(f.estimate(m, v, figure), figure, change) }
+	x := Figures{Mode: m.Name, RTP: measured(RTP), HitFrequency: measured(HitFrequency)}
+	feature := measured(Feature)
 	x.SD = math.Sqrt(max(0, f.moment(m, v, 2, 1, top).after(change).Value-x.RTP.Value*x.RTP.Value))
 	sheet := gate.PARMode{
 		ID: m.ID, Name: m.Name, CostX100: m.CostX100, MaxWinX: m.MaxWinX,
@@ -71,7 +86,7 @@ func (f *fit) describe(m *mode, v int, change []float64) (Figures, gate.PARMode)
 		}
 	}
 	asPrecise(x.SD*x.SD, f.estimate(m, v, RTP).after(change))
-	if p := f.estimate(m, v, Feature).after(change); p.Value > 0 {
+	if p := feature; p.Value > 0 {
 		asPrecise(p.Value*(1-p.Value), p)
 		x.FeatureOneIn, sheet.FeatureOneIn = new(p.inverse()), fmt.Sprintf("%.3f", max(1, 1/p.Value))
 	}
@@ -84,7 +99,9 @@ func (f *fit) describe(m *mode, v int, change []float64) (Figures, gate.PARMode)
 		asPrecise(p.Value*(1-p.Value), p)
 		prize := gate.PARPrize{WinX: inStakes(edge), Probability: strconv.FormatFloat(min(1, p.Value), 'g', 9, 64)}
 		if i == top {
-			x.MaxWinOneIn, sheet.TopWinX, sheet.TopWinOneIn = new(p.inverse()), prize.WinX, fmt.Sprintf("%.3f", 1/p.Value)
+			x.MaxWinOneIn = new(m.maxWinChance(p, feature.Value).inverse())
+			sheet.TopWinX = prize.WinX
+			sheet.TopWinOneIn = fmt.Sprintf("%.3f", 1/p.Value)
 		} else if i > 0 {
 			mean := min(max(m.cost()*f.moment(m, v, 1, i, i).after(change).Value/p.Value, m.edges[i-1]+1), edge)
 			prize.FromX, prize.ToX, prize.WinX = inStakes(m.edges[i-1]), inStakes(edge), fmt.Sprintf("%.6f", mean/float64(m.stake))

@@ -53,13 +53,14 @@ type targetsFile struct {
 
 type modeTargets struct {
 	RTP          proportion `yaml:"rtp"`
-	HitFrequency proportion `yaml:"hit_frequency"`
+	HitFrequency frequency  `yaml:"hit_frequency"`
 	FeatureOneIn oneIn      `yaml:"feature_one_in"`
 }
 
-// A proportion or oneIn is 0 if the file omits it, and anyValue if the file waives it.
+// A proportion, frequency or oneIn is 0 if the file omits it, and anyValue if the file waives it.
 type (
 	proportion float64
+	frequency  float64
 	oneIn      float64
 )
 
@@ -68,7 +69,7 @@ const anyValue = -1
 // UnmarshalYAML reads 96.5%, 96,5 %, 96.5, 0.965 or any.
 func (p *proportion) UnmarshalYAML(node *yaml.Node) error {
 	text, percent := strings.CutSuffix(strings.TrimSpace(node.Value), "%")
-	v, err := strconv.ParseFloat(strings.Replace(strings.TrimSpace(text), ",", ".", 1), 64)
+	v, err := parseDecimal(text)
 	if percent || v > 1 {
 		v = math.Round(v*1e8) / 1e10
 	}
@@ -79,6 +80,30 @@ func (p *proportion) UnmarshalYAML(node *yaml.Node) error {
 	}
 	*p = proportion(v)
 	return nil
+}
+
+// UnmarshalYAML reads a proportion, or odds such as 1 in 3.5. It refuses a bare 3.5, which is a
+// percentage here, but the odds in Stake Engine's math-sdk.
+func (f *frequency) UnmarshalYAML(node *yaml.Node) error {
+	text, isOdds := strings.CutPrefix(strings.ToLower(strings.TrimSpace(node.Value)), "1 in ")
+	v, err := parseDecimal(text)
+	isValidOdds := err == nil && v > 1 && v <= 1e5
+	isAmbiguous := err == nil && v >= 1 && v <= 10
+	switch {
+	case isOdds && isValidOdds:
+		*f = frequency(1 / v)
+		return nil
+	case isOdds:
+		return fmt.Errorf("line %d: %.32q needs a number of rounds above 1 and up to 100000, like 1 in 3.5",
+			node.Line, node.Value)
+	case isAmbiguous:
+		return fmt.Errorf(`line %d: the hit frequency %g is ambiguous: write "1 in %[2]g" or "%[2]g%%"`, node.Line, v)
+	}
+	return (*proportion)(f).UnmarshalYAML(node)
+}
+
+func parseDecimal(text string) (float64, error) {
+	return strconv.ParseFloat(strings.Replace(strings.TrimSpace(text), ",", ".", 1), 64)
 }
 
 // UnmarshalYAML reads 200, 1 in 200 or any.
@@ -118,6 +143,12 @@ func ParseTargets(text []byte, m *gamelogic.Manifest) ([]Variant, error) {
 		}
 		for _, mode := range m.Modes {
 			first, shared := own.Modes[mode.Name], file.Modes[mode.Name]
+			contradicts := shared.RTP > 0 && own.RTP > 0 && shared.RTP != own.RTP
+			if contradicts && first.RTP == 0 {
+				return nil, fmt.Errorf("variant %q has the rtp %.6g%%, but the shared mode %s has %.6g%%: "+
+					"remove one, or move the mode's rtp into the variant's own modes",
+					name, 100*own.RTP, mode.Name, 100*shared.RTP)
+			}
 			rtp := cmp.Or(first.RTP, shared.RTP, own.RTP)
 			if rtp == 0 {
 				return nil, fmt.Errorf("variant %q has no rtp for the mode %s", name, mode.Name)

@@ -32,6 +32,39 @@ variants:
 	}
 }
 
+func TestParseTargets_HitFrequency(t *testing.T) {
+	parse := func(text string) ([]Variant, error) {
+		return ParseTargets([]byte("variants: {96: {rtp: 96%}}\nmodes:\n  base:\n    hit_frequency: "+text), twoModes)
+	}
+	for text, want := range map[string]float64{
+		"1 in 3.2": 0.3125, "1 in 2,5": 0.4, "3.5%": 0.035, "0.035": 0.035, "28": 0.28,
+	} {
+		if got, err := parse(text); err != nil || got[0].Targets[1] != (Target{"base", HitFrequency, want}) {
+			t.Errorf("%s: %v, %v", text, got, err)
+		}
+	}
+	for text, want := range map[string]string{
+		"3.5": `write "1 in 3.5" or "3.5%"`, "3,5": "ambiguous", "10": "ambiguous",
+		"1 in 0.5": "above 1", "1 in NaN": "above 1",
+	} {
+		if _, err := parse(text); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v, want %q", text, err, want)
+		}
+	}
+}
+
+func TestParseTargets_SharedRTP(t *testing.T) {
+	const shared = "modes: {base: {rtp: 96%}}\nvariants:\n  96: {rtp: 0.96}\n"
+	_, err := ParseTargets([]byte(shared+"  92: {rtp: 92%}"), twoModes)
+	if err == nil || !strings.Contains(err.Error(), `variant "92" has the rtp 92%, but the shared mode base has 96%`) {
+		t.Errorf("a contradiction: %v", err)
+	}
+	got, err := ParseTargets([]byte(shared+"  92: {rtp: 92%, modes: {base: {rtp: 93%}}}"), twoModes)
+	if err != nil || got[0].Targets[0].Value != 0.96 || got[1].Targets[0].Value != 0.93 {
+		t.Errorf("a variant's own mode: %v, %v", got, err)
+	}
+}
+
 func TestParseTargets_NamesTheMistake(t *testing.T) {
 	for text, want := range map[string]string{
 		"":                                                      "empty",

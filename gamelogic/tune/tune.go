@@ -7,6 +7,7 @@ import (
 	"bufio"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"math/rand/v2"
 	"slices"
@@ -96,12 +97,35 @@ func Run(ctx context.Context, cfg Config) (*Result, error) {
 }
 
 func (f *fit) goalOf(t Target) goal {
-	g := goal{figure: t.Figure, value: t.Value, unit: 1, slack: otherSlack}
+	g := t.goal()
 	g.mode = f.modes[slices.IndexFunc(f.modes, func(m *mode) bool { return m.Name == t.Mode })]
+	return g
+}
+
+// goal returns the target as a goal that has no mode yet.
+func (t Target) goal() goal {
+	g := goal{figure: t.Figure, value: t.Value, unit: 1, slack: otherSlack}
 	if t.Figure == RTP {
 		g.slack = rtpSlack
 	} else if t.Figure == Feature {
 		g.value, g.unit = 1/t.Value, 10/t.Value
 	}
 	return g
+}
+
+// Check returns an error if one of the figures misses the variant's target by more than the margin.
+func (v Variant) Check(modes []Figures, margin float64) error {
+	for _, t := range v.Targets {
+		figures := modes[slices.IndexFunc(modes, func(x Figures) bool { return x.Mode == t.Mode })]
+		value := figures.of(t.Figure)
+		mean := Interval{Value: value}
+		if t.Figure == Feature {
+			mean = mean.inverse()
+		}
+		if miss, _ := t.goal().miss(mean); miss > margin {
+			return fmt.Errorf("the %s of mode %s is %.6g, which misses the target %.6g by more than the margin",
+				t.Figure, t.Mode, value, t.Value)
+		}
+	}
+	return nil
 }

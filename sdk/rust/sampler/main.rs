@@ -5,6 +5,7 @@ mod dealer;
 mod points;
 mod states;
 mod tally;
+mod trace;
 mod variants;
 mod walk;
 
@@ -56,7 +57,9 @@ fn serve() -> io::Result<()> {
             level_repeats: read_list(&mut input)?,
             shares: (0..head[6] as usize).map(|_| read_list(&mut input)).collect::<Result<_, _>>()?,
         };
-        let (unknown_tables, lists) = walk::measure(&request, &names);
+        let wants_trace = head[7] != 0.0;
+        let (unknown_tables, lists) =
+            if wants_trace { (String::new(), vec![trace::trace(&request, &names)]) } else { walk::measure(&request, &names) };
         // The game may print too, so the response starts with a mark.
         writeln!(output, "\n\x01{unknown_tables}")?;
         lists.iter().try_for_each(|list| write_list(&mut output, list))?;

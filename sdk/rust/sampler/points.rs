@@ -83,6 +83,12 @@ impl Points {
         Sequence { point: [0; DIMENSIONS].map(|_| self.step.random()), count: 0 }
     }
 
+    /// Begins a step whose draws depend only on a seed. compare.go makes the same ones for the module.
+    pub fn begin_plain(&mut self, seed: u64) {
+        self.step.used = DIMENSIONS;
+        self.step.random = seed;
+    }
+
     /// Begins the draws of a step, which are plain random values if it has no sequence.
     #[inline(always)]
     pub fn begin(&mut self, sequence: Option<&mut Sequence>) {

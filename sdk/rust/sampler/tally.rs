@@ -25,19 +25,25 @@ pub struct Tally<'a> {
     /// and then for each entry the sum times the number of its draws.
     sums: Vec<Each>,
     counts: Vec<f64>,
+    /// The sums of the weights, and of their squares, of the rounds that reached the maximum win.
+    pub max_win_weights: [f64; 2],
 }
 
 impl<'a> Tally<'a> {
     pub fn new(request: &'a Request) -> Tally<'a> {
         let width = 1 + request.shares[0].len();
         let sums = vec![Each::default(); (3 * request.edges.len() + 1) * width];
-        Tally { request, groups: vec![Group::default(); GROUPS], sums, counts: vec![0.0; width] }
+        Tally { request, groups: vec![Group::default(); GROUPS], sums, counts: vec![0.0; width], max_win_weights: [0.0; 2] }
     }
 
     /// Each variant opens equally many rounds, so a round counts for one by its part of the round's likelihood.
     #[inline(always)]
     pub fn add(&mut self, dealer: &Dealer, won: i64, feature: bool, weight: f64, parts: &Each) {
         let range = if won == 0 { 0 } else { self.request.edges.iter().filter(|&&edge| edge < won).count() };
+        if range + 1 == self.request.edges.len() {
+            self.max_win_weights[0] += weight;
+            self.max_win_weights[1] += weight * weight;
+        }
         let key = dealer.signature.wrapping_add((2 * range + feature as usize + 1) as u64);
         let at = key as usize % GROUPS;
         if self.groups[at].key != key {

@@ -15,54 +15,74 @@ const HEADER: usize = 32;
 
 /// A place in a round. Its state is at the end of `Walk::bytes`.
 #[derive(Clone, Copy)]
-struct Place {
-    step: usize,
-    action: u32,
-    state_from: usize,
-    won: i64,
-    weight: f64,
+pub struct Place {
+    pub step: usize,
+    pub action: u32,
+    pub state_from: usize,
+    pub won: i64,
+    pub weight: f64,
     /// Each variant's part in the likelihood of the round so far.
-    parts: Each,
+    pub parts: Each,
 }
 
-struct Walk<'a> {
+impl Place {
+    #[inline(always)]
+    pub fn check_length(&self) {
+        if self.step >= MOST_STEPS {
+            fail(format_args!("a round is still open after {MOST_STEPS} steps"));
+        }
+    }
+}
+
+pub struct Walk<'a> {
     request: &'a Request,
     max_win: i64,
     block: Box<edgereel::Block>,
-    dealer: Dealer<'a>,
+    pub dealer: Dealer<'a>,
     tally: Tally<'a>,
     states: States,
     /// The states of the round's steps so far.
-    bytes: Vec<u8>,
+    pub bytes: Vec<u8>,
     /// The weight of the steps at each level.
     levels: Vec<f64>,
 }
 
-/// Returns the tables that the request does not list, each variant's mean win, and the reports of the tally, the states and the levels.
-pub fn measure(request: &Request, names: &str) -> (String, [Vec<f64>; 4]) {
-    let mut dealer = Dealer::new(request, names);
-    let mut states = States::new(&request.plans, &mut dealer.points);
-    let (at, variants) = (states.find(OPENING, &mut dealer.points), request.shares.len());
-    let (max_win, levels) = (request.edges[request.edges.len() - 1], vec![0.0; request.level_repeats.len()]);
-    let mut walk = Walk { request, max_win, block: Box::default(), dealer, tally: Tally::new(request), states, bytes: vec![], levels };
-    let parts = Each::from(request.shares.iter().map(|_| 1.0)).parts();
+/// Returns the tables that the request does not list, and five lists: each variant's mean win, the tally's sums, the
+/// weights of the maximum wins, and the reports of the states and the levels.
+pub fn measure(request: &Request, names: &str) -> (String, Vec<Vec<f64>>) {
+    let mut walk = Walk::new(request, names);
+    let at = walk.states.find(OPENING, &mut walk.dealer.points);
+    let variants = request.shares.len();
     for variant in 0..variants {
         walk.dealer.use_variant(variant);
-        walk.repeat(&Place { step: 0, action: request.action, state_from: 0, won: 0, weight: 1.0, parts }, at, request.rounds);
+        walk.repeat(&walk.opening(), at, request.rounds);
         walk.states.end_variant();
     }
     let gains = walk.states.gains(variants);
     let means = gains.0[..variants].iter().map(|gain| walk.states.list[at].plan.value + gain / request.rounds as f64).collect();
-    (walk.dealer.unknown_tables, [means, walk.tally.finish(), walk.states.reports(), walk.levels])
+    let max_win_weights = walk.tally.max_win_weights.to_vec();
+    (walk.dealer.unknown_tables, vec![means, walk.tally.finish(), max_win_weights, walk.states.reports(), walk.levels])
 }
 
-impl Walk<'_> {
+impl<'a> Walk<'a> {
+    pub fn new(request: &'a Request, names: &'a str) -> Walk<'a> {
+        let mut dealer = Dealer::new(request, names);
+        let states = States::new(&request.plans, &mut dealer.points);
+        let max_win = request.edges[request.edges.len() - 1];
+        let levels = vec![0.0; request.level_repeats.len()];
+        Walk { request, max_win, block: Box::default(), dealer, tally: Tally::new(request), states, bytes: vec![], levels }
+    }
+
+    /// Returns the place at which every round begins.
+    pub fn opening(&self) -> Place {
+        let parts = Each::from(self.request.shares.iter().map(|_| 1.0)).parts();
+        Place { step: 0, action: self.request.action, state_from: 0, won: 0, weight: 1.0, parts }
+    }
+
     /// Plays the rest of an open round, and returns its mean win and the value of its state.
     #[inline(always)]
     fn follow(&mut self, mut place: Place) -> (f64, f64) {
-        if place.step >= MOST_STEPS {
-            fail(format_args!("a round is still open after {MOST_STEPS} steps"));
-        }
+        place.check_length();
         let at = self.find(&place);
         let plan = self.states.list[at].plan;
         // A round's level says how near its expected win is to the maximum.
@@ -133,7 +153,7 @@ impl Walk<'_> {
     /// Plays one step, and returns its win. If the round stays open, it appends the new state and
     /// returns the next action too.
     #[inline(never)]
-    fn play(&mut self, place: &Place) -> (i64, Option<u32>) {
+    pub fn play(&mut self, place: &Place) -> (i64, Option<u32>) {
         let (state, bytes, request) = (&self.bytes[place.state_from..], self.block.bytes(), self.request);
         let header = [1, place.action, request.mode, 0, request.stake as u32, (request.stake >> 32) as u32, state.len() as u32, 0];
         bytes.chunks_exact_mut(4).zip(header).for_each(|(to, word)| to.copy_from_slice(&word.to_le_bytes()));
