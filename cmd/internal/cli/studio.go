@@ -52,6 +52,8 @@ func (s *studioTry) Run(ctx context.Context, std *streams) error {
 
 // Run simulates a module.
 func (s *studioSimulate) Run(ctx context.Context, std *streams) error {
+	ctx, stop := interruptible(ctx)
+	defer stop()
 	return studioFailure(s.Do(ctx, std.out, std.progress()))
 }
 

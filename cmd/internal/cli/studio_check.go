@@ -25,6 +25,8 @@ var releasePattern = regexp.MustCompile(`^([a-z0-9-]+)@(\d+\.\d+\.\d+)$`)
 
 // Run checks a module or a release. A file that is named like a release takes precedence.
 func (s *studioCheck) Run(ctx context.Context, std *streams) error {
+	ctx, stop := interruptible(ctx)
+	defer stop()
 	info, err := os.Stat(s.Module)
 	if err == nil && !info.IsDir() {
 		return studioFailure(s.Do(ctx, std.out, std.progress()))

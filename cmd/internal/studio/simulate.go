@@ -57,7 +57,8 @@ func (*Simulate) Help() string {
 module's declared strategy. The module runs locally and does not need to be
 approved. It prints a command that repeats the round with the largest win, or a
 round that fails. Two tables break the RTP down by feature, and by symbol and
-count.
+count. With --checkpoint, Ctrl-C saves the finished rounds, and the same command
+continues from them.
 
 Examples:
   edgereel studio simulate game.wasm --mode base
