@@ -29,6 +29,7 @@ func studioOutputs() map[string]any {
 			Schema: 1, Seed: 1, Margin: 0.001, Tables: []string{"base"},
 			Variants: []studio.TunedVariant{{
 				Variant: "94", ID: "coin-lake-94", Dir: "variants/94", ModuleDigest: exampleDigest,
+				Status: "replaced", Reason: "its targets have changed",
 				Modes: []tune.Figures{{
 					Mode: "base", RTP: tune.Interval{Value: 0.94, Half: 0.0009}, HitFrequency: tune.Interval{Value: 0.28, Half: 0.0001},
 					FeatureOneIn: &tune.Interval{Value: 150, Half: 0.2}, MaxWinOneIn: &tune.Interval{Value: 2900000, Half: 400000}, SD: 6.7,
@@ -37,6 +38,7 @@ func studioOutputs() map[string]any {
 			Missed: []tune.Missed{{
 				Variant: "99", Target: tune.Target{Mode: "base", Figure: tune.RTP, Value: 0.99},
 				Low: tune.Interval{Value: 0.88, Half: 0.008}, High: tune.Interval{Value: 0.975, Half: 0.003},
+				Dropped: []tune.Target{{Mode: "base", Figure: tune.Feature, Value: 150}},
 			}},
 		},
 		"studio-inspect": &studio.InspectReport{

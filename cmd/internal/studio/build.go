@@ -17,7 +17,7 @@ import (
 type Build struct {
 	Dir     string `arg:"" optional:"" help:"The project." default:"." placeholder:"DIR" type:"existingdir"`
 	Out     string `help:"The module to write; default is game.wasm in the project." short:"o" placeholder:"F" type:"path"`
-	Variant string `help:"Build a variant that tune has written. Without --out, the module goes to variants/NAME, and must be the one that was tuned." placeholder:"NAME"`
+	Variant string `help:"Build a variant again, which fails if the game has changed since it was tuned. Without --out, the module goes to variants/NAME." placeholder:"NAME"`
 	Debug   bool   `help:"Keep the names of functions, so that a trap can name them. This changes the module's digest and can change its fuel."`
 	JSON    bool   `help:"Print JSON, see docs/cli-json.md."`
 }
@@ -64,7 +64,14 @@ func (b *Build) Do(ctx context.Context, out, log io.Writer) error {
 		if job.variant, err = readVariant(b.Dir, b.Variant, source); err != nil {
 			return err
 		}
-		if b.Out != "" {
+		if b.Debug && b.Out != "" {
+			// The names of functions change the digest, so a plain build has to show that the game is the tuned one.
+			plain := job
+			plain.debug = false
+			plain.out = filepath.Join(b.Dir, "target", "plain.wasm")
+			if _, err := buildAdmitted(ctx, plain); err != nil {
+				return err
+			}
 			job.variant.digest = ""
 		}
 		job.out = cmp.Or(b.Out, filepath.Join(variantDir(b.Dir, b.Variant), "game.wasm"))

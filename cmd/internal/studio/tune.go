@@ -7,8 +7,10 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"time"
 
 	"github.com/edgereel/edgereel/gamelogic/tune"
@@ -34,14 +36,19 @@ const exampleTargets = `  variants:
 func (*Tune) Help() string {
 	return `Finds the weights of a Rust game's Tunable tables with which each variant meets
 its targets. It writes each variant's weights.json, par.json and game.wasm to
-variants/NAME in the project. If a target cannot be met, it writes nothing, and
-prints the range that the weights allow. It compiles the game natively and runs
-it without a sandbox, so tune only projects that you trust. The file of targets
-looks like this, and docs/reference/slot-kit.md has its rules:
+variants/NAME in the project. It keeps a variant that was tuned for the same
+source, targets and seed with at most this margin, and names each one that it
+replaces. If a target cannot be met, it writes nothing, and prints the range that
+the weights allow.
+
+It compiles the game natively and runs it without a sandbox, so tune only
+projects that you trust. If that build and the module play a round differently,
+it shows the round and writes nothing. The file of targets looks like this, and
+docs/reference/slot-kit.md has its rules:
 
 ` + exampleTargets + `
 
-Exit codes: 0 all variants written, 10 a target cannot be met, 2 invalid
+Exit codes: 0 all variants written or kept, 10 a target cannot be met, 2 invalid
 arguments or targets, 1 any other error.
 
 Examples:
@@ -70,23 +77,10 @@ func (t *Tune) Do(ctx context.Context, out io.Writer, p *Progress) error {
 	if err != nil {
 		return fmt.Errorf("%w: %s: %w", ErrUsage, path, err)
 	}
-	for _, v := range variants { // before the long search
-		if _, err := sheetToUpdate(filepath.Join(variantDir(t.Dir, v.Name), "par.json"), v.ID); err != nil {
-			return err
-		}
-	}
-	result, err := t.solve(ctx, tune.Config{Manifest: source.Manifest, Variants: variants, Margin: t.Margin, Seed: t.Seed, Progress: p.followTuning()}, p)
+	run := &tuneRun{Tune: t, source: source, progress: p}
+	r, err := run.do(ctx, variants)
 	if err != nil {
 		return err
-	}
-	r := TuneReport{
-		Schema: 1, Seed: t.Seed, Margin: t.Margin, Tables: append([]string{}, result.Tables...),
-		Variants: []TunedVariant{}, Missed: append([]tune.Missed{}, result.Missed...),
-	}
-	if len(r.Missed) == 0 {
-		if r.Variants, err = writeVariants(ctx, t.Dir, source, result.Variants, p); err != nil {
-			return err
-		}
 	}
 	if t.JSON {
 		err = printJSON(out, r)
@@ -99,26 +93,116 @@ func (t *Tune) Do(ctx context.Context, out io.Writer, p *Progress) error {
 	return err
 }
 
-func (t *Tune) solve(ctx context.Context, cfg tune.Config, p *Progress) (*tune.Result, error) {
-	program, err := buildSampler(ctx, t.Dir, p.Out)
+// tuneRun is one run of the command.
+type tuneRun struct {
+	*Tune
+	source   *InspectReport // the module with the source's weights
+	progress *Progress
+}
+
+func (r *tuneRun) do(ctx context.Context, variants []tune.Variant) (*TuneReport, error) {
+	var all, open []*plannedVariant
+	for _, v := range variants {
+		planned, err := r.plan(ctx, v)
+		if err != nil {
+			return nil, cmp.Or(ctx.Err(), err)
+		}
+		all = append(all, planned)
+		if planned.report.Status != variantKept {
+			open = append(open, planned)
+		}
+	}
+	result := &tune.Result{Tables: slices.Sorted(maps.Keys(all[0].file.Weights))}
+	if len(open) > 0 {
+		var err error
+		if result, err = r.solve(ctx, open); err != nil {
+			return nil, cmp.Or(ctx.Err(), fmt.Errorf("nothing was written: %w", err))
+		}
+	}
+	report := &TuneReport{
+		Schema: 1, Seed: r.Seed, Margin: r.Margin, Tables: append([]string{}, result.Tables...),
+		Variants: []TunedVariant{}, Missed: append([]tune.Missed{}, result.Missed...),
+	}
+	if len(report.Missed) > 0 {
+		return report, nil
+	}
+	for _, v := range all {
+		report.Variants = append(report.Variants, v.report)
+	}
+	return report, r.write(all)
+}
+
+// solve runs the samplers while it tunes and stages the variants.
+func (r *tuneRun) solve(ctx context.Context, variants []*plannedVariant) (*tune.Result, error) {
+	program, err := buildSampler(ctx, r.Dir, r.progress.Out)
 	if err != nil {
 		return nil, err
 	}
-	running, err := startSamplers(ctx, program, cmp.Or(t.Workers, runtime.GOMAXPROCS(0)))
+	running, err := startSamplers(ctx, program, cmp.Or(r.Workers, runtime.GOMAXPROCS(0)))
 	if err != nil {
 		return nil, err
 	}
-	for _, s := range running.list {
+	result, err := r.solveWith(ctx, running.list, variants)
+	r.progress.end()
+	if complaint := running.stop(); err != nil && complaint != "" {
+		return nil, fmt.Errorf("the game failed: %s", complaint)
+	}
+	return result, err
+}
+
+func (r *tuneRun) solveWith(
+	ctx context.Context, samplers []*sampler, variants []*plannedVariant,
+) (*tune.Result, error) {
+	r.progress.say("comparing the native build with the module")
+	if err := compareBuilds(ctx, samplers[0], sourceModule(r.Dir), nil); err != nil {
+		return nil, err
+	}
+	cfg := tune.Config{Manifest: r.source.Manifest, Margin: r.Margin, Seed: r.Seed, Progress: r.progress.followTuning()}
+	for _, s := range samplers {
 		cfg.Samplers = append(cfg.Samplers, s)
 	}
-	result, err := tune.Run(ctx, cfg)
-	p.end()
-	if complaint := running.stop(); err != nil && ctx.Err() == nil && complaint != "" {
-		return nil, fmt.Errorf("nothing was written, because the game failed: %s", complaint)
-	} else if err != nil {
-		return nil, cmp.Or(ctx.Err(), fmt.Errorf("nothing was written: %w", err))
+	for _, v := range variants {
+		cfg.Variants = append(cfg.Variants, v.Variant)
 	}
-	return result, nil
+	result, err := tune.Run(ctx, cfg)
+	if err != nil {
+		return nil, err
+	}
+	for i := range result.Variants {
+		v := variants[i]
+		v.tuned = &result.Variants[i]
+		if err := r.stage(ctx, samplers[0], v); err != nil {
+			// An edit explains the failure better than its effect does.
+			return nil, cmp.Or(r.checkUnchanged(ctx), fmt.Errorf("variant %s: %w", v.Name, err))
+		}
+	}
+	return result, r.checkUnchanged(ctx)
+}
+
+// compareBuilds returns an error if a module with these weights plays otherwise than the sampler.
+func compareBuilds(ctx context.Context, s *sampler, module string, weights map[string][]uint32) error {
+	game, host, err := loadForDiagnosis(ctx, module)
+	if err != nil {
+		return err
+	}
+	err = tune.Compare(ctx, s, game, weights)
+	if difference, ok := errors.AsType[*tune.Difference](err); ok {
+		err = &roundError{
+			err: fmt.Errorf("%w, so the game cannot be measured natively: "+
+				"look for code that depends on the target, such as cfg(target_arch) or the width of usize", err),
+			command: repeater{module: module}.command(difference.Round.String()),
+		}
+	}
+	return errors.Join(err, host.Close())
+}
+
+// checkUnchanged returns an error if the source no longer gives the module with which the run began.
+func (r *tuneRun) checkUnchanged(ctx context.Context) error {
+	now, err := buildSource(ctx, r.Dir, r.progress.Out)
+	if err != nil || now.ModuleDigest != r.source.ModuleDigest {
+		return errors.Join(errors.New("the game has changed while it was tuned: tune it again"), err)
+	}
+	return nil
 }
 
 // followTuning returns a function that shows the progress of long stages, and each better precision.

@@ -5,6 +5,7 @@ import (
 	"io"
 	"math"
 	"path/filepath"
+	"slices"
 	"strings"
 	"text/tabwriter"
 
@@ -22,12 +23,21 @@ type TuneReport struct {
 	Missed   []tune.Missed  `json:"missed"`   // the targets that cannot be met, with the range of each
 }
 
-// TunedVariant is a variant that tune has written.
+// The values of TunedVariant.Status.
+const (
+	variantWritten  = "written"
+	variantKept     = "kept"
+	variantReplaced = "replaced"
+)
+
+// TunedVariant is a variant that meets its targets.
 type TunedVariant struct {
 	Variant      string         `json:"variant"`
 	ID           string         `json:"id"`
 	Dir          string         `json:"dir"` // has weights.json, par.json and game.wasm
 	ModuleDigest string         `json:"module_digest"`
+	Status       string         `json:"status"` // written, kept or replaced
+	Reason       string         `json:"reason"` // why it was replaced; otherwise empty
 	Modes        []tune.Figures `json:"modes"`
 }
 
@@ -56,22 +66,30 @@ func (r *TuneReport) print(out io.Writer) {
 	}
 	fmt.Fprintln(out)
 	for _, v := range r.Variants {
-		fmt.Fprintf(out, "written    %s, game %s\n", v.Dir, v.ID)
+		because := ""
+		if v.Status == variantReplaced {
+			because = ", because " + v.Reason
+		}
+		fmt.Fprintf(out, "%-10s %s, game %s%s\n", v.Status, v.Dir, v.ID, because)
+	}
+	if slices.ContainsFunc(r.Variants, func(v TunedVariant) bool { return v.Status == variantReplaced }) {
+		fmt.Fprintln(out, "note       If a replaced variant was released, push the new one only under a higher version.")
 	}
 	dir := r.Variants[0].Dir
 	fmt.Fprintf(out, "next       edgereel studio check %s --par %s\n", termtext.ShellWord(filepath.Join(dir, "game.wasm")), termtext.ShellWord(filepath.Join(dir, "par.json")))
 }
 
 func (r *TuneReport) printMissed(out io.Writer) {
-	fmt.Fprintln(out, "Nothing was written, because these targets cannot be met. Each range keeps the variant's other targets that were met.")
+	fmt.Fprintln(out, "Nothing was written, because these targets cannot be met.")
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "variant\tmode\tfigure\ttarget\tlowest\thighest")
+	fmt.Fprintln(table, "variant\tmode\tfigure\ttarget\tlowest\thighest\tother targets")
 	for _, m := range r.Missed {
 		target, low, high := fmt.Sprintf("%.6g%%", 100*m.Value), percentWithin(m.Low), percentWithin(m.High)
 		if m.Figure == tune.Feature {
 			target, low, high = fmt.Sprintf("%g", m.Value), oddsWithin(&m.Low, 1), oddsWithin(&m.High, 1)
 		}
-		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\t%s\n", m.Variant, m.Mode, m.Figure, target, low, high)
+		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n",
+			m.Variant, m.Mode, m.Figure, target, low, high, otherTargets(m))
 	}
 	_ = table.Flush() // like the other lines of a report
 	if len(r.Tables) == 0 {
@@ -79,6 +97,18 @@ func (r *TuneReport) printMissed(out io.Writer) {
 		return
 	}
 	fmt.Fprintf(out, "Change these targets or set them to any, change the pays or a mode's price, or widen the choice in the Tunable tables: %s.\n", strings.Join(r.Tables, ", "))
+}
+
+// otherTargets says which of its variant's other targets a range keeps.
+func otherTargets(m tune.Missed) string {
+	if len(m.Dropped) == 0 {
+		return "all kept"
+	}
+	var names []string
+	for _, t := range m.Dropped {
+		names = append(names, fmt.Sprintf("%s of %s", t.Figure, t.Mode))
+	}
+	return "drops " + strings.Join(names, ", ")
 }
 
 func percentWithin(x tune.Interval) string {

@@ -4,12 +4,14 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"math"
 	"math/big"
 	"os"
 	"path/filepath"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -167,17 +169,92 @@ func TestTune(t *testing.T) {
 	t.Run("repeats with any number of workers, and in build", func(t *testing.T) {
 		command := command
 		command.Workers = 1
+		if err := os.RemoveAll(filepath.Join(dir, "variants")); err != nil {
+			t.Fatal(err)
+		}
 		if again, err := runTune(t, command); err != nil || !reflect.DeepEqual(again, r) {
 			t.Errorf("%+v, %v; first %+v", again, err, r)
 		}
 		if built := buildOrSkip(t, &Build{Dir: dir, Variant: "88"}); built.ModuleDigest != r.Variants[1].ModuleDigest {
 			t.Errorf("%+v, but tune built %s", built, r.Variants[1].ModuleDigest)
 		}
+		debug := &Build{Dir: dir, Variant: "88", Debug: true, Out: filepath.Join(dir, "debug.wasm")}
+		if built := buildOrSkip(t, debug); built.ID != "small-88" {
+			t.Errorf("a variant's build for debugging: %+v", built)
+		}
 		if built := buildOrSkip(t, &Build{Dir: dir}); built.ID != "small" {
 			t.Errorf("a plain build after a variant's: %+v", built)
 		}
 		if err := (&Build{Dir: dir, Variant: "90"}).Do(t.Context(), io.Discard, io.Discard); !errors.Is(err, ErrUsage) {
 			t.Errorf("an unknown variant: %v", err)
+		}
+	})
+
+	t.Run("keeps its variants in git, and when another is added", func(t *testing.T) {
+		runGit(t, dir, "init")
+		added := runGit(t, dir, "ls-files", "--others", "--exclude-standard", "*.wasm")
+		if added != "variants/88/game.wasm\nvariants/96/game.wasm\n" {
+			t.Errorf("git would add the modules %q", added)
+		}
+		files := func() (all []string) {
+			for _, name := range []string{"96/game.wasm", "96/weights.json", "96/par.json", "88/game.wasm"} {
+				all = append(all, readProjectFile(t, dir, "variants/"+name))
+			}
+			return all
+		}
+		before := files()
+		if err := os.Remove(filepath.Join(r.Variants[1].Dir, "game.wasm")); err != nil {
+			t.Fatal(err)
+		}
+		targets := strings.Replace(smallTargets, "variants:\n", "variants:\n  92: {rtp: 92%}\n", 1)
+		writeProjectFile(t, dir, "more.yaml", targets)
+		command := command
+		command.Targets = filepath.Join(dir, "more.yaml")
+		command.Margin = 0.01
+		more, err := runTune(t, command)
+		if err != nil || len(more.Variants) != 3 || more.Variants[1].Status != variantWritten {
+			t.Fatalf("%+v, %v", more, err)
+		}
+		kept := r.Variants[0]
+		kept.Status = variantKept
+		reportedAsKept := reflect.DeepEqual(more.Variants[0], kept) && more.Variants[2].Status == variantKept
+		if !reportedAsKept || !slices.Equal(files(), before) {
+			t.Errorf("a variant has changed: %+v", more)
+		}
+
+		writeProjectFile(t, dir, "more.yaml", "variants: {92: {rtp: 92.5%}}")
+		var out bytes.Buffer
+		err = command.Do(t.Context(), &out, &Progress{Out: t.Output(), Now: time.Now})
+		want := "replaced   " + more.Variants[1].Dir + ", game small-92, because its targets have changed"
+		if !strings.Contains(out.String(), want) {
+			t.Errorf("%v\n%s", err, &out)
+		}
+	})
+
+	t.Run("gives a range that keeps the other targets, or names them", func(t *testing.T) {
+		writeProjectFile(t, dir, "far.yaml", `variants:
+  often: {rtp: 96%, modes: {base: {hit_frequency: 39%, feature_one_in: 45}}}
+  both: {rtp: 96%, modes: {base: {hit_frequency: 60%, feature_one_in: 5}}}
+`)
+		command := Tune{Dir: dir, Targets: filepath.Join(dir, "far.yaml"), Margin: 0.005, Seed: 1}
+		far, err := runTune(t, command)
+		if !errors.Is(err, ErrNo) || len(far.Missed) != 2 {
+			t.Fatalf("%+v, %v", far, err)
+		}
+		both := far.Missed[0]
+		if !slices.Equal(both.Dropped, []tune.Target{{Mode: "base", Figure: tune.Feature, Value: 5}}) {
+			t.Errorf("%+v, want it to drop the bonus", both)
+		}
+		often := far.Missed[1]
+		if often.Figure != tune.HitFrequency || len(often.Dropped) > 0 {
+			t.Fatalf("%+v, want a hit frequency that drops nothing", often)
+		}
+		for _, hit := range []float64{often.Low.Value + 0.005, often.High.Value - 0.005} {
+			const targets = "variants: {near: {rtp: 96%%, modes: {base: {hit_frequency: %f, feature_one_in: 45}}}}"
+			writeProjectFile(t, dir, "far.yaml", fmt.Sprintf(targets, hit))
+			if near, err := runTune(t, command); err != nil {
+				t.Errorf("%f is within the range, but gives %+v, %v", hit, near, err)
+			}
 		}
 	})
 
@@ -205,8 +282,14 @@ func TestTune(t *testing.T) {
 			t.Fatal(err)
 		}
 		writeProjectFile(t, dir, "src/lib.rs", strings.Replace(string(source), "let mut spin", `assert!(multiplier < 5, "too high"); let mut spin`, 1))
-		if err := (&Build{Dir: dir, Variant: "88"}).Do(t.Context(), io.Discard, io.Discard); err == nil || !strings.Contains(err.Error(), "differs from the one that was tuned") {
-			t.Errorf("a variant of a changed game: %v", err)
+		elsewhere := filepath.Join(dir, "elsewhere.wasm")
+		for _, build := range []Build{{}, {Out: elsewhere}, {Out: elsewhere, Debug: true}} {
+			build.Dir = dir
+			build.Variant = "88"
+			err := build.Do(t.Context(), io.Discard, io.Discard)
+			if _, missing := os.Stat(elsewhere); !errors.Is(err, errNotTuned) || missing == nil {
+				t.Errorf("%+v of a changed game: %v", build, err)
+			}
 		}
 		if _, err := runTune(t, command); err == nil || !strings.Contains(err.Error(), "too high") || !strings.Contains(err.Error(), "lib.rs") {
 			t.Error(err)
@@ -297,6 +380,46 @@ func TestReportExact_GivesOddsOnlyForTheDeclaredMaximum(t *testing.T) {
 	reportExact(&unreached, &res, 3, 100)
 	if reached.MaxWinOneIn == nil || reached.MaxWinOneIn.Value != 2 || unreached.MaxWinOneIn != nil {
 		t.Errorf("a top win of 1.99 has the odds %v at a maximum of 2, and %v at one of 3", reached.MaxWinOneIn, unreached.MaxWinOneIn)
+	}
+}
+
+func TestWhyOutdated(t *testing.T) {
+	targets := []tune.Target{{Mode: "base", Figure: tune.RTP, Value: 0.96}}
+	run := &tuneRun{Tune: &Tune{Margin: 0.002, Seed: 1}, source: &InspectReport{ModuleDigest: "now"}}
+	for want, earlier := range map[string]*tuning{
+		"": {SourceDigest: "now", Targets: targets, Margin: 0.002, Seed: 1},
+
+		"its weights.json does not say what it was tuned for": nil,
+
+		"the source or the compiler has changed":   {SourceDigest: "then", Targets: targets, Margin: 0.002, Seed: 1},
+		"its targets have changed":                 {SourceDigest: "now", Margin: 0.002, Seed: 1},
+		"it was tuned with the wider margin 0.005": {SourceDigest: "now", Targets: targets, Margin: 0.005, Seed: 1},
+		"it was tuned with the seed 7":             {SourceDigest: "now", Targets: targets, Margin: 0.002, Seed: 7},
+	} {
+		if got := run.whyOutdated(tune.Variant{Targets: targets}, earlier); got != want {
+			t.Errorf("%q, want %q", got, want)
+		}
+	}
+}
+
+func TestProjectFiles_HaveALimit(t *testing.T) {
+	dir := t.TempDir()
+	path := filepath.Join(dir, "weights.json")
+	writeProjectFile(t, dir, "weights.json", "")
+	if err := os.Truncate(path, 3<<30); err != nil {
+		t.Fatal(err)
+	}
+	_, targets := runTune(t, Tune{Dir: dir, Targets: path, Margin: 0.001})
+	_, weights := readWeights(dir)
+	_, sheet := readSheet(path)
+	_, oldSheet := sheetToUpdate(path, "owl")
+	const module = "../../../gamelogic/testdata/published/choice.wasm"
+	simulate := Simulate{Module: module, Mode: "base", Rounds: 10, Resume: path}
+	checkpoint := simulate.Do(t.Context(), io.Discard, &Progress{Out: io.Discard, Now: time.Now})
+	for i, err := range []error{targets, weights, sheet, oldSheet, checkpoint} {
+		if err == nil || !strings.Contains(err.Error(), path+": it is larger than the limit of") {
+			t.Errorf("file %d: %v", i, err)
+		}
 	}
 }
 

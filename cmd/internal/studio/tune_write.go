@@ -14,45 +14,71 @@ import (
 	"github.com/edgereel/edgereel/gamelogic/tune"
 )
 
-// writeVariants builds all variants first, so that a failure leaves the project's earlier ones as they are.
-func writeVariants(ctx context.Context, project string, source *InspectReport, variants []tune.Tuned, p *Progress) ([]TunedVariant, error) {
-	list := []TunedVariant{}
-	staged := func(name string) string { return filepath.Join(project, "target", "variants", name+".wasm") }
+func (r *tuneRun) stagedModule(variant string) string {
+	return filepath.Join(r.Dir, "target", "variants", variant+".wasm")
+}
+
+// stage builds and checks a tuned variant outside its directory, so that a failure leaves the
+// project's variants as they are.
+func (r *tuneRun) stage(ctx context.Context, s *sampler, v *plannedVariant) error {
+	p := r.progress
+	p.say("building variant %s", v.Name)
+	v.staged = r.stagedModule(v.Name)
+	built, err := buildTuned(ctx, compilation{dir: r.Dir, out: v.staged, log: p.Out}, r.source, *v.tuned, p)
+	if err != nil {
+		return err
+	}
+	// The new weights may have made rounds common that the first comparison did not meet.
+	if err := compareBuilds(ctx, s, v.staged, v.tuned.Weights); err != nil {
+		return err
+	}
+	if err := v.Check(v.tuned.Modes, r.Margin); err != nil {
+		return fmt.Errorf("%w: tune with another --seed, and if it misses again, look for rare rounds "+
+			"that depend on the target, as with cfg(target_arch) or the width of usize", err)
+	}
+	v.report.ModuleDigest = built.ModuleDigest
+	v.report.Modes = v.tuned.Modes
+	v.file = weightsFile{ModuleDigest: built.ModuleDigest, Weights: v.tuned.Weights, Tuning: &tuning{
+		SourceDigest: r.source.ModuleDigest, Targets: v.Targets, Margin: r.Margin, Seed: r.Seed, Modes: v.tuned.Modes,
+	}}
+	return nil
+}
+
+// write moves what was staged into the variants' directories.
+func (r *tuneRun) write(variants []*plannedVariant) error {
 	for _, v := range variants {
-		name := v.Sheet.Variant
-		p.say("building variant %s", name)
-		built, err := buildTuned(ctx, compilation{dir: project, out: staged(name), log: p.Out}, source, v, p)
-		if err != nil {
-			return nil, fmt.Errorf("nothing was written: variant %s: %w", name, err)
-		}
-		list = append(list, TunedVariant{Variant: name, ID: built.Manifest.ID, Dir: variantDir(project, name), ModuleDigest: built.ModuleDigest, Modes: v.Modes})
-	}
-	if now, err := buildSource(ctx, project, p.Out); err != nil || now.ModuleDigest != source.ModuleDigest {
-		return nil, errors.Join(errors.New("nothing was written, because the game has changed while it was tuned: tune it again"), err)
-	}
-	for i, v := range variants {
-		dir := list[i].Dir
-		weights, err := json.MarshalIndent(weightsFile{list[i].ModuleDigest, v.Weights}, "", " ")
-		if err == nil {
-			err = writeChanged(dir, map[string][]byte{"weights.json": append(weights, '\n')})
-		}
-		if err == nil {
-			err = writeSheet(filepath.Join(dir, "par.json"), v.Sheet, nil, p)
-		}
-		if err == nil {
-			err = os.Rename(staged(v.Sheet.Variant), filepath.Join(dir, "game.wasm"))
-		}
-		if err != nil {
-			return nil, fmt.Errorf("write %s, which may now be incomplete: %w", dir, err)
+		if err := v.write(r.progress); err != nil {
+			return fmt.Errorf("write %s, which may now be incomplete: %w", v.report.Dir, err)
 		}
 	}
-	sheets, err := filepath.Glob(filepath.Join(quoted(project), "variants", "*", "par.json"))
+	sheets, err := filepath.Glob(filepath.Join(quoted(r.Dir), "variants", "*", "par.json"))
 	for _, sheet := range sheets {
-		if dir := filepath.Dir(sheet); !slices.ContainsFunc(list, func(v TunedVariant) bool { return v.Dir == dir }) {
-			p.say("%s is not among the targets, so it keeps the game as it was tuned before", dir)
+		dir := filepath.Dir(sheet)
+		if !slices.ContainsFunc(variants, func(v *plannedVariant) bool { return v.report.Dir == dir }) {
+			r.progress.say("%s is not among the targets, so it keeps the game as it was tuned before", dir)
 		}
 	}
-	return list, err
+	return errors.Join(err, keepModulesInGit(r.Dir))
+}
+
+func (v *plannedVariant) write(p *Progress) error {
+	dir := v.report.Dir
+	if v.tuned != nil {
+		weights, err := json.MarshalIndent(v.file, "", " ")
+		if err != nil {
+			return err
+		}
+		if err := writeChanged(dir, map[string][]byte{"weights.json": append(weights, '\n')}); err != nil {
+			return err
+		}
+		if err := writeSheet(filepath.Join(dir, "par.json"), v.tuned.Sheet, nil, p); err != nil {
+			return err
+		}
+	}
+	if v.staged == "" {
+		return nil
+	}
+	return os.Rename(v.staged, filepath.Join(dir, "game.wasm"))
 }
 
 // buildTuned builds a variant. If one of its modes can be enumerated, it corrects the sheet and builds again.

@@ -31,6 +31,23 @@ type variant struct {
 type weightsFile struct {
 	ModuleDigest string              `json:"module_digest"` // of the module that tune has built
 	Weights      map[string][]uint32 `json:"weights"`
+	Tuning       *tuning             `json:"tuning"`
+}
+
+// readWeights reads the weights.json in a variant's directory.
+func readWeights(dir string) (file weightsFile, err error) {
+	path := filepath.Join(dir, "weights.json")
+	text, err := textfile.ReadFile(path)
+	if err != nil {
+		return file, err
+	}
+	if err := json.Unmarshal(text, &file); err != nil {
+		return file, fmt.Errorf("%s: %w", path, err)
+	}
+	if file.ModuleDigest == "" {
+		return file, fmt.Errorf("%s has no module_digest: run `edgereel studio tune` again", path)
+	}
+	return file, nil
 }
 
 // environment returns the variables that the kit reads at compile time.
@@ -54,8 +71,10 @@ func buildSource(ctx context.Context, dir string, log io.Writer) (*InspectReport
 	} else if p.language != "rust" {
 		return nil, fmt.Errorf("%w: only Rust projects have variants, but this one is in %s", ErrUsage, p.language)
 	}
-	return buildAdmitted(ctx, compilation{dir: dir, out: filepath.Join(dir, "target", "source.wasm"), log: log})
+	return buildAdmitted(ctx, compilation{dir: dir, out: sourceModule(dir), log: log})
 }
+
+func sourceModule(project string) string { return filepath.Join(project, "target", "source.wasm") }
 
 func buildAdmitted(ctx context.Context, c compilation) (*InspectReport, error) {
 	c.quiet = true
@@ -72,15 +91,15 @@ func buildAdmitted(ctx context.Context, c compilation) (*InspectReport, error) {
 // readVariant reads what tune has written.
 func readVariant(project, name string, source *InspectReport) (variant, error) {
 	dir := variantDir(project, name)
-	text, err := textfile.ReadFile(filepath.Join(dir, "weights.json"))
+	file, err := readWeights(dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return variant{}, fmt.Errorf("%w: %s has no weights.json: `edgereel studio tune` writes the variants of targets.yaml", ErrUsage, dir)
 	}
-	var file weightsFile
-	if err = errors.Join(err, json.Unmarshal(text, &file)); err != nil {
-		return variant{}, fmt.Errorf("read weights.json in %s: %w", dir, err)
+	if err != nil {
+		return variant{}, err
 	}
-	if text, err = readSheet(filepath.Join(dir, "par.json")); err != nil {
+	text, err := readSheet(filepath.Join(dir, "par.json"))
+	if err != nil {
 		return variant{}, err
 	}
 	sheet, err := gate.ParsePAR(text)
@@ -92,6 +111,9 @@ func readVariant(project, name string, source *InspectReport) (variant, error) {
 	return v, err
 }
 
+var errNotTuned = errors.New("the module differs from the one that was tuned, so the source, the compiler or its " +
+	"flags have changed, and its declared figures may be wrong: restore them, or run `edgereel studio tune` again")
+
 // verify returns an error if the variant has a digest, and a built module has another.
 func (v variant) verify(module string) error {
 	if v.digest == "" {
@@ -99,7 +121,7 @@ func (v variant) verify(module string) error {
 	}
 	wasm, err := bounded.ReadFile(module, mostModule)
 	if err == nil && digestText(sha256.Sum256(wasm)) != v.digest {
-		return errors.New("the module differs from the one that was tuned, so the source, the compiler or its flags have changed: run `edgereel studio tune` again, or build it elsewhere with --out")
+		return errNotTuned
 	}
 	return err
 }
