@@ -24,7 +24,7 @@ var errLocal = errors.New("cannot continue the verification")
 // journalResult is the result of reading and checking one replica's journal.
 type journalResult struct {
 	audit      *auditor                  // nil if only the hash chain was checked
-	hashes     map[uint64]string         // the chain hash at each replica's last sequence
+	hashes     map[uint64]string         // the chain hash at each replica's last sequence, and after each page
 	writtenOff []Range                   // the ranges that were skipped
 	pruned     *edgereelv1.PrunedHistory // nil unless the replica has pruned history
 	broken     error                     // the violation found in the journal
@@ -66,7 +66,7 @@ func (x *inspection) readJournal(ctx context.Context, r *replica, ends []uint64,
 		}
 	}
 	if j.err == nil {
-		j.err = j.readTo(ctx, x.end(r), x.progress)
+		j.err = j.readTo(ctx, x.end(r), x)
 	}
 	if j.err == nil && audit {
 		j.err = j.retry(ctx, func() error { return j.audit.finish(ctx) })
@@ -89,8 +89,8 @@ func (j *journalReader) next() uint64 {
 	return seq + 1
 }
 
-// readTo reads up to the sequence number last, or to the first violation.
-func (j *journalReader) readTo(ctx context.Context, last uint64, progress *progress) error {
+// readTo reads up to the sequence number last, to the first violation, or to a stop.
+func (j *journalReader) readTo(ctx context.Context, last uint64, x *inspection) error {
 	head, first := j.replica.heads[j.shard], j.next()
 	j.skipPruned(head.GetPruned())
 	if head.GetFirstSeq() > j.next() {
@@ -111,7 +111,13 @@ func (j *journalReader) readTo(ctx context.Context, last uint64, progress *progr
 			return err
 		}
 		if j.audit != nil {
-			progress.set(j.shard, j.next()-first)
+			x.progress.set(j.shard, j.next()-first)
+		}
+		if seq, hash := j.chain.Head(); !lost && j.broken == nil && seq < last {
+			j.hashes[seq] = hash.String()
+			if x.stopsAfter(seq, j.audit != nil) {
+				break
+			}
 		}
 	}
 	if hash, ok := j.hashes[head.GetShardSeq()]; j.broken == nil && ok && hash != head.GetShardHash() {

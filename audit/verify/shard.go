@@ -9,6 +9,7 @@ import (
 	"math"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"google.golang.org/protobuf/proto"
 
@@ -30,6 +31,8 @@ type inspection struct {
 	goal uint64
 	// fromSeq and toSeq limit what is read.
 	fromSeq, toSeq uint64
+	// stopSeq is where Config.Stop ends the range, or 0. The readers of all replicas share it.
+	stopSeq atomic.Uint64
 	// saved is the previous run's checkpoint, and resumed is this shard's position in it.
 	// resumed is zero if there is none.
 	saved   *checkpoint
@@ -105,6 +108,7 @@ func (x *inspection) read(ctx context.Context, replicas []*replica) error {
 	}
 	slices.SortStableFunc(all, func(a, b *replica) int { return cmp.Compare(x.seq(b), x.seq(a)) })
 	journals := x.readAll(ctx, all)
+	x.shortenIfStopped()
 	failed := ctx.Err()
 	for i, j := range journals {
 		x.add(all[i], j)

@@ -105,6 +105,9 @@ type Config struct {
 	// continues from it. It is replaced if nothing was found besides written-off ranges.
 	// It cannot be combined with History, SkipReplay or a range that has a FromSeq.
 	Checkpoint string
+	// Stop, once it is closed, ends each shard's range at the page that is being read, so that the
+	// checkpoint keeps the work so far. It does not interrupt Copies.
+	Stop <-chan struct{}
 	// TempDir is the directory for temporary files. The default is os.TempDir.
 	TempDir string
 	// Progress, if not nil, receives the number of operations that have been checked. The

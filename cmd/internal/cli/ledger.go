@@ -60,8 +60,8 @@ journal segment is a finding. History that was pruned after the retention term i
 and the output says where each shard begins.
 
 With --checkpoint, a run reads only what is new, and fails if the history no longer
-continues the checkpoint. A partial run lists what it did not prove. Large ledgers
-need temporary files in TMPDIR.
+continues the checkpoint. Ctrl-C then saves what was verified, and exits with 1. A
+partial run lists what it did not prove. Large ledgers need temporary files in TMPDIR.
 
 Exit codes: 0 the ledger is correct, 10 it is not, 1 cluster unreachable or checkpoint
 unusable, 11 nothing wrong was found, but a part was written off, or a shard, a pot or a
@@ -120,6 +120,13 @@ func (l *ledgerVerify) Run(ctx context.Context, std *streams) error {
 	}
 	progress := startProgress(std.err, progressWords{"verifying", "verified", "operations"}, 0, !l.JSON && isTerminal(std.err))
 	cfg.Progress = progress.set
+	signaled := ctx
+	if l.Checkpoint != "" {
+		var stop context.CancelFunc
+		signaled, stop = interruptible(ctx)
+		defer stop()
+		cfg.Stop = signaled.Done()
+	}
 	report, err := verify.Ledger(ctx, cfg)
 	progress.end()
 	if errors.Is(err, verify.ErrBadRange) {
@@ -137,6 +144,8 @@ func (l *ledgerVerify) Run(ctx context.Context, std *streams) error {
 		err = printVerdict(std.out, report, cfg.Heads, l.History != "")
 	}
 	switch {
+	case err == nil && report.OK && signaled.Err() != nil:
+		return errors.New("interrupted: the checkpoint has what was verified, and the same command continues from it")
 	case err != nil || report.OK:
 		return err
 	case onlyIncomplete(report):
