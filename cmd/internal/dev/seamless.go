@@ -53,7 +53,7 @@ func startSandbox(ctx context.Context, dataDir string, wanted bool) (*sandboxWal
 	if err := s.openBooks(); err != nil {
 		return nil, errors.Join(fmt.Errorf("open the sandbox wallet: %w; --fresh creates a new cluster and wallet", err), listener.Close())
 	}
-	s.server = &http.Server{ReadHeaderTimeout: 5 * time.Second, Handler: s.books}
+	s.server = &http.Server{ReadHeaderTimeout: 5 * time.Second, Handler: sandbox.NewFaultSwitch(s.books, s.key)}
 	s.work.Go(func() { _ = s.server.Serve(listener) }) // Serve returns when close is called
 	return s, nil
 }

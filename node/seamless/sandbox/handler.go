@@ -41,6 +41,15 @@ func (w *Wallet) ServeHTTP(out http.ResponseWriter, r *http.Request) {
 		return
 	}
 	res, code := w.respond(r, player, req)
+	writeResponse(out, res, code)
+}
+
+func hasKey(r *http.Request, key string) bool {
+	return subtle.ConstantTimeCompare([]byte(r.Header.Get("Authorization")), []byte("Bearer "+key)) == 1
+}
+
+// writeResponse writes res, or a refusal if there is a code.
+func writeResponse(out http.ResponseWriter, res pam.Response, code pam.Code) {
 	out.Header().Set("Content-Type", "application/json")
 	if code != "" {
 		res = pam.Response{Status: pam.StatusError, Error: &pam.ErrorDetail{Code: code, Message: "refused by the sandbox"}}
@@ -60,7 +69,7 @@ func (w *Wallet) respond(r *http.Request, player string, req *pam.Request) (res 
 	w.requests++
 	a := w.accounts[r.Header.Get(pam.TokenHeader)]
 	switch res.Status = pam.StatusOK; {
-	case subtle.ConstantTimeCompare([]byte(r.Header.Get("Authorization")), []byte("Bearer "+w.key)) != 1:
+	case !hasKey(r, w.key):
 		return res, pam.WrongKey
 	case r.URL.Query().Get("provider") == "":
 		return res, pam.MissingProvider

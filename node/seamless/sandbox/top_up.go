@@ -3,7 +3,6 @@ package sandbox
 import (
 	"bytes"
 	"context"
-	"crypto/subtle"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -58,7 +57,7 @@ func (t TopUp) Send(ctx context.Context, url, key string) (balanceMinor int64, r
 
 func (s *Stored) serveTopUp(out http.ResponseWriter, r *http.Request) {
 	var t TopUp
-	if subtle.ConstantTimeCompare([]byte(r.Header.Get("Authorization")), []byte("Bearer "+s.wallet.key)) != 1 {
+	if !hasKey(r, s.wallet.key) {
 		http.Error(out, "the key is wrong", http.StatusUnauthorized)
 		return
 	}
