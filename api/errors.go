@@ -65,6 +65,17 @@ func WithBlock(refusal error, term *edgereelv1.BlockTerm) error {
 	return withDetail(connect.NewError(failure.Code(), message), detail)
 }
 
+// WithOwed marks the refusal of a bet that was not sent, because the casino has yet to pay the player.
+func WithOwed(refusal error) error {
+	failure, ok := errors.AsType[*connect.Error](refusal)
+	if !ok {
+		return refusal
+	}
+	detail := DetailOf(refusal)
+	detail.Owed = true
+	return withDetail(connect.NewError(failure.Code(), failure.Message()), detail)
+}
+
 func withDetail(err *connect.Error, detail *edgereelv1.ErrorDetail) *connect.Error {
 	packed, packErr := connectproto.NewErrorDetail(detail)
 	if packErr != nil {

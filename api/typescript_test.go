@@ -34,6 +34,7 @@ var laterFields = map[protoreflect.FullName]bool{
 	"edgereel.v1.JackpotTier.display_name": true, "edgereel.v1.Jackpot.cap_rule": true, "edgereel.v1.PlayResponse.jackpot_pot_minor": true,
 	"edgereel.v1.PlayerRound.session": true, "edgereel.v1.PlayerRound.first_step": true, "edgereel.v1.PlayerRound.mode": true, "edgereel.v1.PlayerRound.stake_minor": true,
 	"edgereel.v1.GameAccess.revision": true, "edgereel.v1.Wallet.ended_free_rounds": true,
+	"edgereel.v1.Wallet.owed": true, "edgereel.v1.WalletChange.delivery": true,
 }
 
 // add writes a message and those in it, and gives its name.

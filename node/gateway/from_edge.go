@@ -95,6 +95,7 @@ func (g *Gateway) serveWatch(ctx context.Context, credentials *edgereelv1.Creden
 		if page.GetSeamless() { // for showCasinoBalance
 			shown.Step, shown.CostMinor, shown.PaidMinor = line.GetStep(), line.GetCostMinor(), line.GetPaidMinor()
 			shown.CasinoRound, shown.CasinoBalanceMinor = line.GetCasinoRound(), line.GetCasinoBalanceMinor()
+			shown.Delivery = line.GetDelivery()
 		}
 		visible.Lines = append(visible.Lines, shown)
 	}

@@ -3,12 +3,14 @@ package gateway
 import (
 	"context"
 	"math"
+	"slices"
 	"strconv"
 	"sync"
 	"time"
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/wallet"
 )
 
 const (
@@ -90,6 +92,9 @@ func (l *lobby) WatchWallet(ctx context.Context, req *edgereelv1.WatchWalletRequ
 	if noPlace == nil {
 		defer l.watches.leave(req.GetWallet())
 	}
+	// A win that is on its way to the casino gets the time of one more poll, so that the page need
+	// not ask about it.
+	mayHold := noPlace == nil
 	for began := time.Now(); time.Since(began) < watchTime && ctx.Err() == nil; {
 		pause := watchEvery
 		here, _ := l.stale(admitted(ctx).principal, req.GetWallet())
@@ -97,7 +102,12 @@ func (l *lobby) WatchWallet(ctx context.Context, req *edgereelv1.WatchWalletRequ
 			pause = watchFarEvery
 		}
 		if here == nil || here.GetWalletSeq() > req.GetAfterSeq() {
-			if res, err := l.changes(ctx, req); ctx.Err() == nil && (err != nil || len(res.GetChanges()) > 0) {
+			res, err := l.changes(ctx, req)
+			switch found := err != nil || len(res.GetChanges()) > 0; {
+			case err == nil && mayHold && slices.ContainsFunc(res.GetChanges(), isBeingPaid):
+				mayHold = false
+				pause = watchEvery
+			case found && ctx.Err() == nil:
 				return res, err
 			}
 		}
@@ -112,6 +122,10 @@ func (l *lobby) WatchWallet(ctx context.Context, req *edgereelv1.WatchWalletRequ
 		}
 	}
 	return &edgereelv1.WatchWalletResponse{}, nil
+}
+
+func isBeingPaid(change *edgereelv1.WalletChange) bool {
+	return change.GetDelivery() == string(wallet.ItemPending)
 }
 
 // changes reads a page of the wallet's statement and omits the fields meant for

@@ -82,7 +82,7 @@ func (g *Gateway) stale(by *edgereelv1.Principal, text string) (*edgereelv1.Wall
 	message := leader.WalletMessage(&v)
 	// Clients probe every node with this read, so it must not call the casino.
 	if v.Seamless && by.GetWallet() != "" {
-		message.BalanceMinor = box.BalanceMinor
+		leader.ShowLastBalance(&box, message)
 	}
 	replica.View(func(sh *wallet.Shard) { brands.AddRules(sh, id, message.GetSessions(), g.cfg.Brands.Registered) })
 	return message, &edgereelv1.Position{

@@ -9,6 +9,7 @@ import (
 	"github.com/edgereel/edgereel/api/token"
 	"github.com/edgereel/edgereel/node/seamless/outboxlist"
 	"github.com/edgereel/edgereel/node/seamless/pam"
+	"github.com/edgereel/edgereel/wallet"
 )
 
 // checkCasinoToken requires a valid token from a seamless operator, and none from any other.
@@ -95,6 +96,9 @@ func (g *Gateway) showCasinoBalance(ctx context.Context, page *edgereelv1.GetSta
 			balanceMinor = current.GetWallet().GetBalanceMinor()
 		}
 		changes[i].BalanceMinor, changes[i].ChangeMinor = balanceMinor, line.GetPaidMinor()-line.GetCostMinor()
+		if line.GetPaidMinor() > 0 || line.GetKind() == wallet.KindIncident.String() {
+			changes[i].Delivery = line.GetDelivery()
+		}
 		balanceMinor = max(balanceMinor-changes[i].GetChangeMinor(), 0)
 	}
 	return nil

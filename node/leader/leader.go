@@ -226,6 +226,9 @@ func (s *Service) Serve(ctx context.Context, call Call) (proto.Message, error) {
 		return res, nil
 	}
 	answer := api.WithBlock(APIError(err), s.blockBehind(&call, err))
+	if s.waitsForWin(&call, err) {
+		answer = api.WithOwed(answer)
+	}
 	if code := api.DetailOf(answer).GetCode(); code == "" || code == string(consensus.CodeInternal) {
 		// Log the cause. It is hidden from the caller because it may be sensitive.
 		s.cfg.Logger.ErrorContext(ctx, "a call failed", "shard", s.cfg.Shard, "request", call.Request.ProtoReflect().Descriptor().Name(), "error", err)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/node/seamless/pam"
 	"github.com/edgereel/edgereel/wallet"
@@ -57,48 +58,52 @@ func casinoRefusal(err error) error {
 	return refuse(wallet.CodeCasinoUnavailable, "the casino's wallet did not confirm the call; a stake that it has taken will be returned")
 }
 
-// casinoBalance asks the casino for a player's balance. If that fails it returns the last known
-// one, so that an open round can still be finished.
-func (s *Service) casinoBalance(ctx context.Context, call *Call, id wallet.ID) (int64, error) {
+// showCasinoBalance asks the casino for a player's balance, and puts it into message with what is
+// owed. If that fails it shows the last known one, so that an open round can still be finished.
+func (s *Service) showCasinoBalance(ctx context.Context, call *Call, id wallet.ID, message *edgereelv1.Wallet) error {
 	box := s.outboxOf(id)
-	balanceMinor, err := s.askBalance(ctx, call, &box)
-	if err != nil && box.HasPlayed {
-		return box.BalanceMinor, nil
+	if err := s.askBalance(ctx, call, &box, message); err == nil || !box.HasPlayed {
+		return err
 	}
-	return balanceMinor, err
+	box = s.outboxOf(id)
+	ShowLastBalance(&box, message)
+	return nil
 }
 
 // askBalance also records the balance if the next step of an open round would show another one.
-func (s *Service) askBalance(ctx context.Context, call *Call, box *wallet.Outbox) (int64, error) {
+func (s *Service) askBalance(ctx context.Context, call *Call, box *wallet.Outbox, message *edgereelv1.Wallet) error {
 	casino := s.casinoOf(box.Operator)
 	if casino == nil || box.Held || s.awaitFence(ctx) != nil {
-		return 0, notConnected()
+		return notConnected()
 	}
 	release, err := casino.Admit(false)
 	if err != nil {
-		return 0, refuse(wallet.CodeCasinoUnavailable, "%v", err)
+		return refuse(wallet.CodeCasinoUnavailable, "%v", err)
 	}
 	defer release()
 	player, err := s.callingPlayer(call, box, call.Principal.GetGame())
 	if err != nil {
-		return 0, err
+		return err
 	}
 	if awaitsMoney(box) {
 		if err := await(ctx, s.sender.running(box.Wallet)); err != nil {
-			return 0, err
+			return err
 		}
 	}
+	// The outbox is read first. A win that is paid meanwhile would otherwise be in neither figure.
 	before := s.outboxOf(box.Wallet)
 	balanceMinor, err := casino.Balance(ctx, player)
 	if err != nil {
-		return 0, casinoRefusal(err)
+		return casinoRefusal(err)
 	}
 	balanceMinor = max(balanceMinor, 0)
 	// The casino's balance may or may not include a win that it has not acknowledged.
 	if op := before.NewBalance(meta(call, ""), balanceMinor); op != nil && !owesPlayer(&before) {
 		_ = s.commitUrgent(ctx, box.Wallet, op) // the balance is only shown, and the next read tries again
 	}
-	return balanceMinor, nil
+	message.BalanceMinor = balanceMinor
+	message.Owed = owedPayments(&before)
+	return nil
 }
 
 func notConnected() error {

@@ -68,7 +68,7 @@ func needsToken(box *wallet.Outbox) bool {
 // isOwed reports whether an item must leave the outbox before the next bet.
 func isOwed(box *wallet.Outbox, item *wallet.OutboxItem) bool {
 	if item.Kind == wallet.ItemWin {
-		return item.AmountMinor > 0
+		return isUnpaidWin(*item)
 	}
 	return box.Status(item) == wallet.ItemPending && (!item.Declined || isExcess(box, item))
 }

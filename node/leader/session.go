@@ -32,7 +32,7 @@ func (s *Service) getWallet(ctx context.Context, call *Call, req *edgereelv1.Get
 	}
 	message := WalletMessage(res.View)
 	if res.View.Seamless {
-		if message.BalanceMinor, err = s.casinoBalance(ctx, call, res.View.Wallet); err != nil {
+		if err := s.showCasinoBalance(ctx, call, res.View.Wallet, message); err != nil {
 			return nil, err
 		}
 	}

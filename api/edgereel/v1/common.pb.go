@@ -104,7 +104,10 @@ type ErrorDetail struct {
 	// The nodes at which to retry, if this node is cut off from the area that holds the data.
 	Nodes []string `protobuf:"bytes,7,rep,name=nodes,proto3" json:"nodes,omitempty"`
 	// With player_blocked and token_revoked, the block that keeps the player from playing, if any.
-	Block         *BlockTerm `protobuf:"bytes,8,opt,name=block,proto3" json:"block,omitempty"`
+	Block *BlockTerm `protobuf:"bytes,8,opt,name=block,proto3" json:"block,omitempty"`
+	// With casino_unavailable and casino_refused, whether no bet was sent because the casino has yet
+	// to pay the player. Wallet.owed has the amounts.
+	Owed          bool `protobuf:"varint,9,opt,name=owed,proto3" json:"owed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -193,6 +196,13 @@ func (x *ErrorDetail) GetBlock() *BlockTerm {
 		return x.Block
 	}
 	return nil
+}
+
+func (x *ErrorDetail) GetOwed() bool {
+	if x != nil {
+		return x.Owed
+	}
+	return false
 }
 
 // BlockTerm is what a player may know about their blocks. It has no reason, and does not
@@ -385,15 +395,17 @@ type Wallet struct {
 	// Every field named *_fraction is a numerator over 8,799,558,768,000,000.
 	CarryFraction int64 `protobuf:"varint,13,opt,name=carry_fraction,json=carryFraction,proto3" json:"carry_fraction,omitempty"`
 	// Whether the casino keeps the balance. A player then gets the casino's balance, or the last
-	// known one if the casino does not respond. Any other caller gets 0.
+	// known one if the casino does not respond, and neither includes what is owed. Any other caller gets 0.
 	Seamless bool `protobuf:"varint,14,opt,name=seamless,proto3" json:"seamless,omitempty"`
 	// The sum of the debits that a restore has undone. Until they are repeated or cancelled, only
 	// the rest of balance_minor can be staked or withdrawn.
 	ReservedMinor int64 `protobuf:"varint,15,opt,name=reserved_minor,json=reservedMinor,proto3" json:"reserved_minor,omitempty"`
 	// The latest grants that have ended after at least one round, oldest first.
 	EndedFreeRounds []*FreeRounds `protobuf:"bytes,16,rep,name=ended_free_rounds,json=endedFreeRounds,proto3" json:"ended_free_rounds,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// What a seamless casino has yet to pay the player, oldest first. Only PlayerService sets it.
+	Owed          []*OwedPayment `protobuf:"bytes,17,rep,name=owed,proto3" json:"owed,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Wallet) Reset() {
@@ -538,6 +550,86 @@ func (x *Wallet) GetEndedFreeRounds() []*FreeRounds {
 	return nil
 }
 
+func (x *Wallet) GetOwed() []*OwedPayment {
+	if x != nil {
+		return x.Owed
+	}
+	return nil
+}
+
+// OwedPayment is a payment to a player that their casino has not acknowledged.
+type OwedPayment struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// "win" for what a round has paid, which can be a refund by staff. "cancel" for the stake of a bet
+	// that was not played, which the casino may never have taken.
+	Kind        string `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
+	AmountMinor int64  `protobuf:"varint,2,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
+	// The round that a win ends.
+	Round string `protobuf:"bytes,3,opt,name=round,proto3" json:"round,omitempty"`
+	// "pending", "refused" or "held", as in OutboxItem.status.
+	Delivery      string `protobuf:"bytes,4,opt,name=delivery,proto3" json:"delivery,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *OwedPayment) Reset() {
+	*x = OwedPayment{}
+	mi := &file_edgereel_v1_common_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OwedPayment) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OwedPayment) ProtoMessage() {}
+
+func (x *OwedPayment) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_common_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OwedPayment.ProtoReflect.Descriptor instead.
+func (*OwedPayment) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_common_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *OwedPayment) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *OwedPayment) GetAmountMinor() int64 {
+	if x != nil {
+		return x.AmountMinor
+	}
+	return 0
+}
+
+func (x *OwedPayment) GetRound() string {
+	if x != nil {
+		return x.Round
+	}
+	return ""
+}
+
+func (x *OwedPayment) GetDelivery() string {
+	if x != nil {
+		return x.Delivery
+	}
+	return ""
+}
+
 // RealityCheck describes a wallet's play, in all games, since its last break of 30
 // minutes.
 type RealityCheck struct {
@@ -551,7 +643,7 @@ type RealityCheck struct {
 
 func (x *RealityCheck) Reset() {
 	*x = RealityCheck{}
-	mi := &file_edgereel_v1_common_proto_msgTypes[4]
+	mi := &file_edgereel_v1_common_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -563,7 +655,7 @@ func (x *RealityCheck) String() string {
 func (*RealityCheck) ProtoMessage() {}
 
 func (x *RealityCheck) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_common_proto_msgTypes[4]
+	mi := &file_edgereel_v1_common_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -576,7 +668,7 @@ func (x *RealityCheck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RealityCheck.ProtoReflect.Descriptor instead.
 func (*RealityCheck) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_common_proto_rawDescGZIP(), []int{4}
+	return file_edgereel_v1_common_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *RealityCheck) GetNetMinor() int64 {
@@ -619,7 +711,7 @@ type PlayerLimit struct {
 
 func (x *PlayerLimit) Reset() {
 	*x = PlayerLimit{}
-	mi := &file_edgereel_v1_common_proto_msgTypes[5]
+	mi := &file_edgereel_v1_common_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -631,7 +723,7 @@ func (x *PlayerLimit) String() string {
 func (*PlayerLimit) ProtoMessage() {}
 
 func (x *PlayerLimit) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_common_proto_msgTypes[5]
+	mi := &file_edgereel_v1_common_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -644,7 +736,7 @@ func (x *PlayerLimit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlayerLimit.ProtoReflect.Descriptor instead.
 func (*PlayerLimit) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_common_proto_rawDescGZIP(), []int{5}
+	return file_edgereel_v1_common_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *PlayerLimit) GetKind() string {
@@ -727,7 +819,7 @@ type Session struct {
 
 func (x *Session) Reset() {
 	*x = Session{}
-	mi := &file_edgereel_v1_common_proto_msgTypes[6]
+	mi := &file_edgereel_v1_common_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -739,7 +831,7 @@ func (x *Session) String() string {
 func (*Session) ProtoMessage() {}
 
 func (x *Session) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_common_proto_msgTypes[6]
+	mi := &file_edgereel_v1_common_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -752,7 +844,7 @@ func (x *Session) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Session.ProtoReflect.Descriptor instead.
 func (*Session) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_common_proto_rawDescGZIP(), []int{6}
+	return file_edgereel_v1_common_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Session) GetSession() string {
@@ -844,7 +936,7 @@ type GameRules struct {
 
 func (x *GameRules) Reset() {
 	*x = GameRules{}
-	mi := &file_edgereel_v1_common_proto_msgTypes[7]
+	mi := &file_edgereel_v1_common_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -856,7 +948,7 @@ func (x *GameRules) String() string {
 func (*GameRules) ProtoMessage() {}
 
 func (x *GameRules) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_common_proto_msgTypes[7]
+	mi := &file_edgereel_v1_common_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -869,7 +961,7 @@ func (x *GameRules) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GameRules.ProtoReflect.Descriptor instead.
 func (*GameRules) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_common_proto_rawDescGZIP(), []int{7}
+	return file_edgereel_v1_common_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *GameRules) GetBetLevelsMinor() []int64 {
@@ -958,7 +1050,7 @@ type PresentationRules struct {
 
 func (x *PresentationRules) Reset() {
 	*x = PresentationRules{}
-	mi := &file_edgereel_v1_common_proto_msgTypes[8]
+	mi := &file_edgereel_v1_common_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -970,7 +1062,7 @@ func (x *PresentationRules) String() string {
 func (*PresentationRules) ProtoMessage() {}
 
 func (x *PresentationRules) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_common_proto_msgTypes[8]
+	mi := &file_edgereel_v1_common_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -983,7 +1075,7 @@ func (x *PresentationRules) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PresentationRules.ProtoReflect.Descriptor instead.
 func (*PresentationRules) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_common_proto_rawDescGZIP(), []int{8}
+	return file_edgereel_v1_common_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *PresentationRules) GetNoAutoplay() bool {
@@ -1048,7 +1140,7 @@ type Round struct {
 
 func (x *Round) Reset() {
 	*x = Round{}
-	mi := &file_edgereel_v1_common_proto_msgTypes[9]
+	mi := &file_edgereel_v1_common_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1060,7 +1152,7 @@ func (x *Round) String() string {
 func (*Round) ProtoMessage() {}
 
 func (x *Round) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_common_proto_msgTypes[9]
+	mi := &file_edgereel_v1_common_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1073,7 +1165,7 @@ func (x *Round) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Round.ProtoReflect.Descriptor instead.
 func (*Round) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_common_proto_rawDescGZIP(), []int{9}
+	return file_edgereel_v1_common_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Round) GetRound() string {
@@ -1184,7 +1276,7 @@ type FreeRounds struct {
 
 func (x *FreeRounds) Reset() {
 	*x = FreeRounds{}
-	mi := &file_edgereel_v1_common_proto_msgTypes[10]
+	mi := &file_edgereel_v1_common_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1196,7 +1288,7 @@ func (x *FreeRounds) String() string {
 func (*FreeRounds) ProtoMessage() {}
 
 func (x *FreeRounds) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_common_proto_msgTypes[10]
+	mi := &file_edgereel_v1_common_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1209,7 +1301,7 @@ func (x *FreeRounds) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FreeRounds.ProtoReflect.Descriptor instead.
 func (*FreeRounds) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_common_proto_rawDescGZIP(), []int{10}
+	return file_edgereel_v1_common_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *FreeRounds) GetGrantId() string {
@@ -1286,7 +1378,7 @@ var File_edgereel_v1_common_proto protoreflect.FileDescriptor
 
 const file_edgereel_v1_common_proto_rawDesc = "" +
 	"\n" +
-	"\x18edgereel/v1/common.proto\x12\vedgereel.v1\x1a\x19edgereel/v1/jackpot.proto\"\x84\x02\n" +
+	"\x18edgereel/v1/common.proto\x12\vedgereel.v1\x1a\x19edgereel/v1/jackpot.proto\"\x98\x02\n" +
 	"\vErrorDetail\x12+\n" +
 	"\x06effect\x18\x01 \x01(\x0e2\x13.edgereel.v1.EffectR\x06effect\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\tR\x04code\x12\x12\n" +
@@ -1296,7 +1388,8 @@ const file_edgereel_v1_common_proto_rawDesc = "" +
 	"\fresume_at_ms\x18\x06 \x01(\x03R\n" +
 	"resumeAtMs\x12\x14\n" +
 	"\x05nodes\x18\a \x03(\tR\x05nodes\x12,\n" +
-	"\x05block\x18\b \x01(\v2\x16.edgereel.v1.BlockTermR\x05block\"M\n" +
+	"\x05block\x18\b \x01(\v2\x16.edgereel.v1.BlockTermR\x05block\x12\x12\n" +
+	"\x04owed\x18\t \x01(\bR\x04owed\"M\n" +
 	"\tBlockTerm\x12%\n" +
 	"\x0eself_exclusion\x18\x01 \x01(\bR\rselfExclusion\x12\x19\n" +
 	"\buntil_ms\x18\x02 \x01(\x03R\auntilMs\"\xec\x01\n" +
@@ -1310,7 +1403,7 @@ const file_edgereel_v1_common_proto_rawDesc = "" +
 	"wallet_seq\x18\x05 \x01(\x04R\twalletSeq\x12\"\n" +
 	"\rshard_time_ms\x18\x06 \x01(\x03R\vshardTimeMs\x12!\n" +
 	"\freceipt_salt\x18\a \x01(\tR\vreceiptSalt\x12\x12\n" +
-	"\x04node\x18\b \x01(\tR\x04node\"\x90\x05\n" +
+	"\x04node\x18\b \x01(\tR\x04node\"\xbe\x05\n" +
 	"\x06Wallet\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x1a\n" +
 	"\bcurrency\x18\x02 \x01(\tR\bcurrency\x12\x1a\n" +
@@ -1332,7 +1425,13 @@ const file_edgereel_v1_common_proto_rawDesc = "" +
 	"\x0ecarry_fraction\x18\r \x01(\x03R\rcarryFraction\x12\x1a\n" +
 	"\bseamless\x18\x0e \x01(\bR\bseamless\x12%\n" +
 	"\x0ereserved_minor\x18\x0f \x01(\x03R\rreservedMinor\x12C\n" +
-	"\x11ended_free_rounds\x18\x10 \x03(\v2\x17.edgereel.v1.FreeRoundsR\x0fendedFreeRounds\"J\n" +
+	"\x11ended_free_rounds\x18\x10 \x03(\v2\x17.edgereel.v1.FreeRoundsR\x0fendedFreeRounds\x12,\n" +
+	"\x04owed\x18\x11 \x03(\v2\x18.edgereel.v1.OwedPaymentR\x04owed\"v\n" +
+	"\vOwedPayment\x12\x12\n" +
+	"\x04kind\x18\x01 \x01(\tR\x04kind\x12!\n" +
+	"\famount_minor\x18\x02 \x01(\x03R\vamountMinor\x12\x14\n" +
+	"\x05round\x18\x03 \x01(\tR\x05round\x12\x1a\n" +
+	"\bdelivery\x18\x04 \x01(\tR\bdelivery\"J\n" +
 	"\fRealityCheck\x12\x1b\n" +
 	"\tnet_minor\x18\x01 \x01(\x03R\bnetMinor\x12\x1d\n" +
 	"\n" +
@@ -1431,41 +1530,43 @@ func file_edgereel_v1_common_proto_rawDescGZIP() []byte {
 }
 
 var file_edgereel_v1_common_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_edgereel_v1_common_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
+var file_edgereel_v1_common_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
 var file_edgereel_v1_common_proto_goTypes = []any{
 	(Effect)(0),               // 0: edgereel.v1.Effect
 	(*ErrorDetail)(nil),       // 1: edgereel.v1.ErrorDetail
 	(*BlockTerm)(nil),         // 2: edgereel.v1.BlockTerm
 	(*Position)(nil),          // 3: edgereel.v1.Position
 	(*Wallet)(nil),            // 4: edgereel.v1.Wallet
-	(*RealityCheck)(nil),      // 5: edgereel.v1.RealityCheck
-	(*PlayerLimit)(nil),       // 6: edgereel.v1.PlayerLimit
-	(*Session)(nil),           // 7: edgereel.v1.Session
-	(*GameRules)(nil),         // 8: edgereel.v1.GameRules
-	(*PresentationRules)(nil), // 9: edgereel.v1.PresentationRules
-	(*Round)(nil),             // 10: edgereel.v1.Round
-	(*FreeRounds)(nil),        // 11: edgereel.v1.FreeRounds
-	(*Jackpot)(nil),           // 12: edgereel.v1.Jackpot
-	(*JackpotPrize)(nil),      // 13: edgereel.v1.JackpotPrize
+	(*OwedPayment)(nil),       // 5: edgereel.v1.OwedPayment
+	(*RealityCheck)(nil),      // 6: edgereel.v1.RealityCheck
+	(*PlayerLimit)(nil),       // 7: edgereel.v1.PlayerLimit
+	(*Session)(nil),           // 8: edgereel.v1.Session
+	(*GameRules)(nil),         // 9: edgereel.v1.GameRules
+	(*PresentationRules)(nil), // 10: edgereel.v1.PresentationRules
+	(*Round)(nil),             // 11: edgereel.v1.Round
+	(*FreeRounds)(nil),        // 12: edgereel.v1.FreeRounds
+	(*Jackpot)(nil),           // 13: edgereel.v1.Jackpot
+	(*JackpotPrize)(nil),      // 14: edgereel.v1.JackpotPrize
 }
 var file_edgereel_v1_common_proto_depIdxs = []int32{
 	0,  // 0: edgereel.v1.ErrorDetail.effect:type_name -> edgereel.v1.Effect
 	2,  // 1: edgereel.v1.ErrorDetail.block:type_name -> edgereel.v1.BlockTerm
-	7,  // 2: edgereel.v1.Wallet.sessions:type_name -> edgereel.v1.Session
-	11, // 3: edgereel.v1.Wallet.free_rounds:type_name -> edgereel.v1.FreeRounds
-	5,  // 4: edgereel.v1.Wallet.reality_check:type_name -> edgereel.v1.RealityCheck
-	6,  // 5: edgereel.v1.Wallet.limits:type_name -> edgereel.v1.PlayerLimit
-	11, // 6: edgereel.v1.Wallet.ended_free_rounds:type_name -> edgereel.v1.FreeRounds
-	10, // 7: edgereel.v1.Session.open_round:type_name -> edgereel.v1.Round
-	8,  // 8: edgereel.v1.Session.rules:type_name -> edgereel.v1.GameRules
-	9,  // 9: edgereel.v1.GameRules.presentation:type_name -> edgereel.v1.PresentationRules
-	12, // 10: edgereel.v1.GameRules.jackpot:type_name -> edgereel.v1.Jackpot
-	13, // 11: edgereel.v1.Round.jackpot:type_name -> edgereel.v1.JackpotPrize
-	12, // [12:12] is the sub-list for method output_type
-	12, // [12:12] is the sub-list for method input_type
-	12, // [12:12] is the sub-list for extension type_name
-	12, // [12:12] is the sub-list for extension extendee
-	0,  // [0:12] is the sub-list for field type_name
+	8,  // 2: edgereel.v1.Wallet.sessions:type_name -> edgereel.v1.Session
+	12, // 3: edgereel.v1.Wallet.free_rounds:type_name -> edgereel.v1.FreeRounds
+	6,  // 4: edgereel.v1.Wallet.reality_check:type_name -> edgereel.v1.RealityCheck
+	7,  // 5: edgereel.v1.Wallet.limits:type_name -> edgereel.v1.PlayerLimit
+	12, // 6: edgereel.v1.Wallet.ended_free_rounds:type_name -> edgereel.v1.FreeRounds
+	5,  // 7: edgereel.v1.Wallet.owed:type_name -> edgereel.v1.OwedPayment
+	11, // 8: edgereel.v1.Session.open_round:type_name -> edgereel.v1.Round
+	9,  // 9: edgereel.v1.Session.rules:type_name -> edgereel.v1.GameRules
+	10, // 10: edgereel.v1.GameRules.presentation:type_name -> edgereel.v1.PresentationRules
+	13, // 11: edgereel.v1.GameRules.jackpot:type_name -> edgereel.v1.Jackpot
+	14, // 12: edgereel.v1.Round.jackpot:type_name -> edgereel.v1.JackpotPrize
+	13, // [13:13] is the sub-list for method output_type
+	13, // [13:13] is the sub-list for method input_type
+	13, // [13:13] is the sub-list for extension type_name
+	13, // [13:13] is the sub-list for extension extendee
+	0,  // [0:13] is the sub-list for field type_name
 }
 
 func init() { file_edgereel_v1_common_proto_init() }
@@ -1480,7 +1581,7 @@ func file_edgereel_v1_common_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edgereel_v1_common_proto_rawDesc), len(file_edgereel_v1_common_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   11,
+			NumMessages:   12,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -121,13 +121,16 @@ func (x *WatchWalletResponse) GetChanges() []*WalletChange {
 
 // WalletChange is the part of a statement line that a player may see.
 type WalletChange struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	WalletSeq     uint64                 `protobuf:"varint,1,opt,name=wallet_seq,json=walletSeq,proto3" json:"wallet_seq,omitempty"`
-	TimeMs        int64                  `protobuf:"varint,2,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
-	Kind          string                 `protobuf:"bytes,3,opt,name=kind,proto3" json:"kind,omitempty"`
-	ChangeMinor   int64                  `protobuf:"varint,4,opt,name=change_minor,json=changeMinor,proto3" json:"change_minor,omitempty"`
-	BalanceMinor  int64                  `protobuf:"varint,5,opt,name=balance_minor,json=balanceMinor,proto3" json:"balance_minor,omitempty"`
-	Jackpot       *JackpotPrize          `protobuf:"bytes,6,opt,name=jackpot,proto3" json:"jackpot,omitempty"`
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	WalletSeq    uint64                 `protobuf:"varint,1,opt,name=wallet_seq,json=walletSeq,proto3" json:"wallet_seq,omitempty"`
+	TimeMs       int64                  `protobuf:"varint,2,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
+	Kind         string                 `protobuf:"bytes,3,opt,name=kind,proto3" json:"kind,omitempty"`
+	ChangeMinor  int64                  `protobuf:"varint,4,opt,name=change_minor,json=changeMinor,proto3" json:"change_minor,omitempty"`
+	BalanceMinor int64                  `protobuf:"varint,5,opt,name=balance_minor,json=balanceMinor,proto3" json:"balance_minor,omitempty"`
+	Jackpot      *JackpotPrize          `protobuf:"bytes,6,opt,name=jackpot,proto3" json:"jackpot,omitempty"`
+	// As in StatementLine, if the operation pays a seamless wallet's player. balance_minor includes
+	// that payment even if the casino has not acknowledged it. GetWallet then says what is owed.
+	Delivery      string `protobuf:"bytes,7,opt,name=delivery,proto3" json:"delivery,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -202,6 +205,13 @@ func (x *WalletChange) GetJackpot() *JackpotPrize {
 		return x.Jackpot
 	}
 	return nil
+}
+
+func (x *WalletChange) GetDelivery() string {
+	if x != nil {
+		return x.Delivery
+	}
+	return ""
 }
 
 type GetModuleRequest struct {
@@ -894,7 +904,7 @@ const file_edgereel_v1_lobby_proto_rawDesc = "" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x1b\n" +
 	"\tafter_seq\x18\x02 \x01(\x04R\bafterSeq\"J\n" +
 	"\x13WatchWalletResponse\x123\n" +
-	"\achanges\x18\x01 \x03(\v2\x19.edgereel.v1.WalletChangeR\achanges\"\xd7\x01\n" +
+	"\achanges\x18\x01 \x03(\v2\x19.edgereel.v1.WalletChangeR\achanges\"\xf3\x01\n" +
 	"\fWalletChange\x12\x1d\n" +
 	"\n" +
 	"wallet_seq\x18\x01 \x01(\x04R\twalletSeq\x12\x17\n" +
@@ -902,7 +912,8 @@ const file_edgereel_v1_lobby_proto_rawDesc = "" +
 	"\x04kind\x18\x03 \x01(\tR\x04kind\x12!\n" +
 	"\fchange_minor\x18\x04 \x01(\x03R\vchangeMinor\x12#\n" +
 	"\rbalance_minor\x18\x05 \x01(\x03R\fbalanceMinor\x123\n" +
-	"\ajackpot\x18\x06 \x01(\v2\x19.edgereel.v1.JackpotPrizeR\ajackpot\"*\n" +
+	"\ajackpot\x18\x06 \x01(\v2\x19.edgereel.v1.JackpotPrizeR\ajackpot\x12\x1a\n" +
+	"\bdelivery\x18\a \x01(\tR\bdelivery\"*\n" +
 	"\x10GetModuleRequest\x12\x16\n" +
 	"\x06digest\x18\x01 \x01(\tR\x06digest\"'\n" +
 	"\x11GetModuleResponse\x12\x12\n" +

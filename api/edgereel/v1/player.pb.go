@@ -807,7 +807,8 @@ type PlayResponse struct {
 	// Wallet.carry_fraction after this step.
 	CarryFraction int64 `protobuf:"varint,20,opt,name=carry_fraction,json=carryFraction,proto3" json:"carry_fraction,omitempty"`
 	// The id by which the casino knows the round, if the wallet is seamless. balance_minor is then
-	// the casino's balance at the last bet or GetWallet, plus the payouts since.
+	// the casino's balance at the last bet or GetWallet, plus the payouts since, which the casino may
+	// not have booked yet. See Wallet.owed.
 	CasinoRound string `protobuf:"bytes,21,opt,name=casino_round,json=casinoRound,proto3" json:"casino_round,omitempty"`
 	// Set in every step of a round that has won a jackpot. The prize is part of round_win_minor, and
 	// of the first step's win_minor. The presentation does not include it.

@@ -26,11 +26,12 @@ export interface Session { session: string; game: string; commitment: string; cl
 export interface FreeRounds { grantId: string; games: string[]; stakeMinor: string; rounds: number; roundsLeft: number; expiresAtMs: string; maxWinMinor: string; wonMinor: string; state: string; roundsPlayed: number }
 export interface RealityCheck { netMinor: string; elapsedMs: string }
 export interface PlayerLimit { kind: string; value: string; used: string; resetsAtMs: string; pendingValue: string; pendingAtMs: string; needsConfirmation: boolean; limitedIn: string }
-export interface Wallet { wallet: string; currency: string; exponent: number; balanceMinor: string; heldMinor: string; walletSeq: string; sessions: Session[]; debtMinor: string; nextCommitment: string; freeRounds: FreeRounds[]; realityCheck: RealityCheck; limits: PlayerLimit[]; carryFraction: string; seamless: boolean; reservedMinor: string; endedFreeRounds: FreeRounds[] }
+export interface OwedPayment { kind: string; amountMinor: string; round: string; delivery: string }
+export interface Wallet { wallet: string; currency: string; exponent: number; balanceMinor: string; heldMinor: string; walletSeq: string; sessions: Session[]; debtMinor: string; nextCommitment: string; freeRounds: FreeRounds[]; realityCheck: RealityCheck; limits: PlayerLimit[]; carryFraction: string; seamless: boolean; reservedMinor: string; endedFreeRounds: FreeRounds[]; owed: OwedPayment[] }
 export interface Position { shard: number; epoch: number; shardSeq: string; shardHash: string; walletSeq: string; shardTimeMs: string; receiptSalt: string; node: string }
 export interface PlayerBlock { play: boolean; deposits: boolean; withdrawals: boolean; reason: string; person: string; timeMs: string }
 export interface BlockTerm { selfExclusion: boolean; untilMs: string }
-export interface ErrorDetail { effect: string; code: string; hint: string; retryAfterMs: string; limit: string; resumeAtMs: string; nodes: string[]; block: BlockTerm }
+export interface ErrorDetail { effect: string; code: string; hint: string; retryAfterMs: string; limit: string; resumeAtMs: string; nodes: string[]; block: BlockTerm; owed: boolean }
 export interface RoundCheck { game: string; kind: string; mode: string; stakeMinor: string; grantId: string; verdict: string; refusal: ErrorDetail; explanation: string }
 export interface PlayCheck { verdict: string; summary: string; rounds: RoundCheck[]; unchecked: string[] }
 export interface OutboxItem { transactionId: string; casinoRound: string; kind: string; status: string; operator: string; wallet: string; game: string; round: string; currency: string; exponent: number; amountMinor: string; createdAtMs: string; refusal: string; approver: string; settlement: string; lastError: string; jackpot: JackpotPrize; approvalReason: string; approvedAtMs: string }

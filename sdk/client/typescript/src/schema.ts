@@ -125,6 +125,13 @@ export interface PlayerLimit {
   readonly limitedIn: string;
 }
 
+export interface OwedPayment {
+  readonly kind: string;
+  readonly amountMinor: bigint;
+  readonly round: string;
+  readonly delivery: string;
+}
+
 export interface Wallet {
   readonly wallet: string;
   readonly currency: string;
@@ -142,6 +149,7 @@ export interface Wallet {
   readonly seamless: boolean;
   readonly reservedMinor: bigint;
   readonly endedFreeRounds?: FreeRounds[];
+  readonly owed?: OwedPayment[];
 }
 
 export interface Position {
@@ -287,6 +295,7 @@ export interface WalletChange {
   readonly changeMinor: bigint;
   readonly balanceMinor: bigint;
   readonly jackpot?: JackpotPrize;
+  readonly delivery?: string;
 }
 
 export interface WatchWalletResponse {
@@ -461,6 +470,7 @@ export interface ErrorDetail {
   readonly resumeAtMs: bigint;
   readonly nodes: string[];
   readonly block?: BlockTerm;
+  readonly owed: boolean;
 }
 
 export interface ForwardedError {
@@ -619,6 +629,12 @@ export const fields: Record<string, Record<string, string>> = {
     needsConfirmation: "boolean",
     limitedIn: "string",
   },
+  OwedPayment: {
+    kind: "string",
+    amountMinor: "bigint",
+    round: "string",
+    delivery: "string",
+  },
   Wallet: {
     wallet: "string",
     currency: "string",
@@ -636,6 +652,7 @@ export const fields: Record<string, Record<string, string>> = {
     seamless: "boolean",
     reservedMinor: "bigint",
     endedFreeRounds: "FreeRounds[]",
+    owed: "OwedPayment[]",
   },
   Position: {
     shard: "number",
@@ -764,6 +781,7 @@ export const fields: Record<string, Record<string, string>> = {
     changeMinor: "bigint",
     balanceMinor: "bigint",
     jackpot: "JackpotPrize?",
+    delivery: "string",
   },
   WatchWalletResponse: {
     changes: "WalletChange[]",
@@ -915,6 +933,7 @@ export const fields: Record<string, Record<string, string>> = {
     resumeAtMs: "bigint",
     nodes: "string[]",
     block: "BlockTerm?",
+    owed: "boolean",
   },
   ForwardedError: {
     status: "string",
