@@ -1,4 +1,4 @@
-import { Controls, Lobby, loadRules, payOf } from "@edgereel/client/game";
+import { CasinoBalance, Controls, Lobby, loadRules, payOf } from "@edgereel/client/game";
 import {
   english,
   exactCostOf,
@@ -34,10 +34,12 @@ function report(failure, language) {
   return notify(explain(failure, { language }), { final, cashier });
 }
 
-function run({ session, game, wallet, money, language, demo, followRelease }) {
+function run({ player, session, game, wallet, money, language, demo, followRelease }) {
   const { realityCheck } = session;
   const controls = new Controls({ game, session });
-  let { balanceMinor } = wallet;
+  // If the casino keeps the balance, it may pay a win late.
+  const casino = wallet.seamless ? new CasinoBalance(player, () => busy || takeFunds(casino), wallet) : undefined;
+  let { balanceMinor, owed } = wallet;
   let { netMinor } = realityCheck;
   let busy = false;
   let explainedGrant;
@@ -85,8 +87,16 @@ function run({ session, game, wallet, money, language, demo, followRelease }) {
     await notify([...rules.sections.flatMap(({ paragraphs }) => paragraphs), ...pays].join("\n\n"));
   }
 
+  function takeFunds(funds) {
+    balanceMinor = funds.balanceMinor;
+    owed = funds.owed ?? [];
+  }
+
   function showMoney() {
+    const describe = ({ kind, amountMinor }) =>
+      kind === "win" ? `${money(amountMinor)} is not paid yet.` : `A bet of ${money(amountMinor)} is being cancelled.`;
     ui.balance.textContent = money(balanceMinor);
+    ui.owed.textContent = owed.map(describe).join(" ");
     lobby.balance(balanceMinor);
     ui.position.textContent = `Net ${money(netMinor)} in ${Math.floor(realityCheck.elapsedMS / 60_000)} min`;
   }
@@ -100,12 +110,15 @@ function run({ session, game, wallet, money, language, demo, followRelease }) {
     clearTimeout(overdue);
     ui.reels.className = ui.outcome.textContent = "";
     if (result.effect === "applied") {
-      [balanceMinor, netMinor] = [result.value.balanceMinor, realityCheck.netMinor];
+      casino?.played(result.value);
+      takeFunds(casino ?? result.value);
+      netMinor = realityCheck.netMinor;
       lobby.played(result.value);
       showStep(result.value, chargeFor(round));
       lobby.shown(result.value);
       showMoney();
     } else {
+      void casino?.failed(result);
       await report(result, language);
       await session.refresh();
       resume();
@@ -123,7 +136,8 @@ function run({ session, game, wallet, money, language, demo, followRelease }) {
   async function bet(choose) {
     const grant = session.grant(controls.wager.grantId);
     if (!session.openRound && realityCheck.due) {
-      await notify(`Reality check: ${ui.position.textContent}.`);
+      showMoney();
+      await notify(`Reality check: ${ui.position.textContent}.`, { needsChoice: true });
       return realityCheck.acknowledge();
     }
     if (!session.openRound && grant && grant.grantId !== explainedGrant) {
@@ -141,6 +155,7 @@ function run({ session, game, wallet, money, language, demo, followRelease }) {
     busy = ui.spin.disabled = ui.buy.disabled = ui.stake.disabled = ui.rules.disabled = true;
     await task();
     busy = false;
+    if (casino) takeFunds(casino);
     showControls();
   }
 

@@ -17,22 +17,26 @@ const armAfterMS = 600;
 
 /**
  * Shows a message and waits for the player. It returns true if they pressed the button labelled `confirm`. After a
- * final message, the only way is to the lobby.
+ * final message, the only way is to the lobby. With `needsChoice`, Escape does not close the message.
  */
-export function notify(text, { final = false, confirm = "", cashier = false } = {}) {
+export function notify(text, { final = false, confirm = "", cashier = false, needsChoice = false } = {}) {
   const dialog = document.querySelector("dialog");
   ui.notice.textContent = text;
   ui.cashier.hidden = !cashier;
   Object.assign(ui.continue, { hidden: final, textContent: confirm ? "Cancel" : "Continue" });
   Object.assign(ui.confirm, { hidden: !confirm, textContent: confirm, disabled: true });
   const arming = setTimeout(() => ui.confirm.removeAttribute("disabled"), armAfterMS);
-  ui.continue.onclick = () => dialog.close();
+  ui.continue.onclick = () => dialog.close("continued");
   ui.confirm.onclick = () => dialog.close("confirmed");
   dialog.returnValue = "";
   dialog.showModal();
   ui.notice.focus(); // a key press meant for Spin must not dismiss the message
   dialog.scrollTop = 0;
   return new Promise((resolve) => {
-    dialog.onclose = () => (final ? dialog.showModal() : resolve(dialog.returnValue === "confirmed"));
+    dialog.onclose = () => {
+      const unanswered = needsChoice && !dialog.returnValue;
+      if (final || unanswered) dialog.showModal();
+      else resolve(dialog.returnValue === "confirmed");
+    };
   }).finally(() => clearTimeout(arming));
 }

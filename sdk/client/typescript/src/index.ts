@@ -11,6 +11,7 @@ export type {
   Jackpot,
   JackpotPrize,
   Mode,
+  OwedPayment,
   PlayerLimit,
   PlayerRound,
   PlayResponse,

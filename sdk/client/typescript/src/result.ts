@@ -24,6 +24,8 @@ interface Reason {
    * its term, or 0 if there is none. A self-exclusion lasts beyond its term until the casino lifts it.
    */
   readonly block?: { readonly selfExclusion: boolean; readonly untilMS: number };
+  /** With "casino_unavailable" and "casino_refused", whether no bet was sent because a win is still unpaid. */
+  readonly owed?: boolean;
   /** The nodes that hold the wallet, if the node that responded is cut off from their area. */
   readonly nodes?: readonly string[];
 }

@@ -98,7 +98,11 @@ export class Session {
     this.#ask = ask;
     this.wallet = wallet;
     this.#game = game;
-    this.realityCheck = new RealityCheck(() => Number(this.rules?.realityCheckIntervalMs ?? 0n), wallet);
+    const intervalMS = () => Number(this.rules?.realityCheckIntervalMs ?? 0n);
+    this.realityCheck = new RealityCheck(intervalMS, wallet, async () => {
+      const read = await ask("GetWallet", { wallet }, {});
+      return read.effect === "applied" ? read.value.wallet : undefined;
+    });
   }
 
   /** The session's id in the cluster, which also identifies it in `reveals`. */

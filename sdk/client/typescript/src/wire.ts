@@ -104,7 +104,7 @@ function failure(json: unknown): Failure {
 }
 
 function failureOf({ message, detail }: { message: string; detail: ErrorDetail }): Failure {
-  const { effect, code, hint, retryAfterMs, limit, resumeAtMs, nodes, block } = detail;
+  const { effect, code, hint, retryAfterMs, limit, resumeAtMs, nodes, block, owed } = detail;
   return {
     effect: effect === 1 ? "not_applied" : effect === 2 ? "not_applied_retryable" : "unknown",
     code,
@@ -113,6 +113,7 @@ function failureOf({ message, detail }: { message: string; detail: ErrorDetail }
     retryAfterMS: Number(retryAfterMs),
     ...(limit && { limit }),
     ...(block && { block: { selfExclusion: block.selfExclusion, untilMS: Number(block.untilMs) } }),
+    ...(owed && { owed }),
     ...(nodes[0] && { nodes }),
     ...(resumeAtMs > 0n && { resumeAtMS: Number(resumeAtMs) }),
   };

@@ -39,7 +39,7 @@ test("no error code shows a node's message, and an unknown outcome never says th
   }
   assert.deepEqual(
     Object.keys(english)
-      .slice(8)
+      .slice(10)
       .filter((code) => !codes.includes(code)),
     ["commitment_broken", "no_answer", "no_launch", "other_currency", "step_pending"],
   );
@@ -57,7 +57,8 @@ test("a block is explained even if the last bet's outcome is unknown", () => {
     const text = (selfExclusion) =>
       explain({ ...revoked, effect, block: { selfExclusion, untilMS } }, { language: "de" });
     assert.match(text(true), /^You have excluded yourself until 02.01.2030, 03:04\./);
-    assert.match(text(false), /^Your account is blocked.* again on 02.01.2030, 03:04\.$/);
+    assert.match(text(false), /^Your account is blocked.* again on 02.01.2030, 03:04\./);
+    for (const selfExclusion of [true, false]) assert.match(text(selfExclusion), /is saved, and its win is yours\.$/);
   }
 });
 
@@ -103,6 +104,7 @@ test("a game with a unit stake offers every mode at every stake", () => {
 test("a reality check is due once in each interval, and again after a break", (t) => {
   let nowMS = 0;
   t.mock.method(performance, "now", () => nowMS);
+  t.mock.method(Date, "now", () => nowMS);
   const check = new RealityCheck(() => 1000);
   const dueAfter = (timeMS) => {
     nowMS += timeMS;
@@ -119,6 +121,7 @@ test("a reality check is due once in each interval, and again after a break", (t
 
 test("a launch retries with one key, and renews its token until the launch ends", async (t) => {
   t.mock.timers.enable({ apis: ["setTimeout", "Date"] });
+  t.mock.method(performance, "now", () => Date.now());
   const sent = [];
   const fetch = async (url, { headers, body }) => {
     sent.push({ call: `${url.split("/").pop()} ${headers.Authorization.slice(7)}`, body });

@@ -96,3 +96,56 @@ test("the balance is read while idle, more often before a deposit, and not durin
   balance.postpone();
   assert.equal(await readsIn(40_000), 0);
 });
+
+/** Follows a wallet with 1,000 minor units, whose next read returns `wallet`. */
+function follow(t) {
+  const casino = { advance: clock(t), reads: 0, wallet: { walletSeq: 1n, balanceMinor: 1000n, owed: [] } };
+  const wallet = async () => {
+    casino.reads++;
+    return { effect: "applied", value: casino.wallet };
+  };
+  casino.balance = new CasinoBalance({ wallet }, () => {}, casino.wallet);
+  t.after(() => casino.balance.stop());
+  return casino;
+}
+
+const win = { position: { walletSeq: 2n }, round: "w-1", costMinor: 10n, roundWinMinor: 50n, balanceMinor: 1040n };
+const unpaid = { walletSeq: 2n, balanceMinor: 990n, owed: [{ kind: "win", round: "w-1", amountMinor: 50n }] };
+
+test("a win that the watch or the next bet confirms causes no read", async (t) => {
+  const casino = follow(t);
+  casino.balance.played(win);
+  casino.balance.changed({ walletSeq: 2n, balanceMinor: 1040n, delivery: "acknowledged" });
+  await casino.advance(19_000);
+  casino.balance.played({ ...win, position: { walletSeq: 3n }, balanceMinor: 1080n });
+  await casino.advance(5000);
+  casino.balance.played({ ...win, position: { walletSeq: 4n }, roundWinMinor: 0n, balanceMinor: 1070n });
+  await casino.advance(19_000);
+  assert.deepEqual([casino.reads, casino.balance.balanceMinor], [0, 1070n]);
+});
+
+for (const [name, learn, withinMS] of [
+  ["the watch", (balance) => balance.changed({ walletSeq: 2n, balanceMinor: 1040n, delivery: "pending" }), 50],
+  ["a refused bet", (balance) => balance.failed({ code: "casino_refused", owed: true }), 50],
+  ["silence", () => {}, 7050],
+]) {
+  test(`after ${name}, an unpaid win is apart from the balance until it is paid`, async (t) => {
+    const casino = follow(t);
+    const { balance } = casino;
+    casino.wallet = unpaid;
+    balance.played(win);
+    learn(balance);
+    await casino.advance(withinMS);
+    assert.deepEqual([balance.balanceMinor, balance.owed], [990n, unpaid.owed]);
+    // A step of an open round in another game has the balance with the win.
+    balance.played({ position: { walletSeq: 3n }, roundOpen: true, balanceMinor: 1040n });
+    assert.equal(balance.balanceMinor, 990n);
+    casino.wallet = { walletSeq: 3n, balanceMinor: 1040n, owed: [] };
+    await casino.advance(3050);
+    assert.deepEqual([balance.balanceMinor, balance.owed], [1040n, []]);
+  });
+}
+
+test("a bet that was not sent is not blamed on a silent casino", () => {
+  assert.equal(explain({ effect: "not_applied", code: "casino_unavailable", owed: true }), english.owed);
+});

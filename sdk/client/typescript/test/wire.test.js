@@ -39,9 +39,9 @@ test("an effect of a newer node is unknown", async () => {
 });
 
 for (const [directory, limitKB] of [
-  ["dist", 17],
+  ["dist", 18],
   ["dist/page", 7],
-  ["dist/game", 6],
+  ["dist/game", 7],
 ]) {
   test(`the modules in ${directory} take at most ${limitKB} KB, each gzipped as it is`, (t) => {
     const dist = new URL(`../${directory}/`, import.meta.url);

@@ -1,6 +1,6 @@
 // What makes a page safe to hand to a player: its bets, the rules, the history, and the lobby's control.
 
-export { CasinoBalance } from "./balance.js";
+export { CasinoBalance, isUndelivered } from "./balance.js";
 export { type AutoplayEnd, type AutoplayLimits, Controls, type Purchase, type Wager } from "./controls.js";
 export { RoundHistory } from "./history.js";
 export { type GameMessage, Lobby, type LobbyMessage } from "./lobby.js";

@@ -1,6 +1,7 @@
 import { needsRelaunch } from "../page/play.js";
 import type { Player } from "../player.js";
 import type { Jackpot } from "../schema.js";
+import { Stopwatch } from "../stopwatch.js";
 import { jitter } from "../time.js";
 
 /** Pots grow every five seconds. A page without a pool only looks for a new one. */
@@ -17,7 +18,8 @@ export class Pots {
   readonly #filter: { currency: string; game?: string };
   #timer: ReturnType<typeof setTimeout> | undefined;
   #reading = new AbortController();
-  #freshUntilMS = 0;
+  /** The age of the amounts, unless the node has said that they are out of date. */
+  #age: Stopwatch | undefined;
 
   constructor(player: Player, filter: { currency: string; game?: string }) {
     this.#player = player;
@@ -26,7 +28,7 @@ export class Pots {
 
   /** Whether the amounts may be out of date, which the page must then say. */
   get stale(): boolean {
-    return Date.now() >= this.#freshUntilMS;
+    return !this.#age || this.#age.elapsedMS >= staleAfterMS;
   }
 
   /** Reads the pots now, and then regularly until `stop`. Call it again after a prize. */
@@ -38,7 +40,7 @@ export class Pots {
     if (signal.aborted) return;
     if (read?.effect === "applied") {
       this.jackpots = read.value.jackpots;
-      this.#freshUntilMS = read.value.stale ? 0 : Date.now() + staleAfterMS;
+      this.#age = read.value.stale ? undefined : new Stopwatch();
     } else if (read && (read.code === "aborted" || needsRelaunch(read))) return;
     const none = read?.effect === "applied" && this.jackpots.length === 0;
     this.#timer = setTimeout(() => this.follow(), jitter(none ? withoutPoolMS : everyMS));

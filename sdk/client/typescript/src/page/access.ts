@@ -3,6 +3,7 @@ import { Nodes } from "../nodes.js";
 import type { PlayerConfig } from "../player.js";
 import { type Applied, applied, asNotApplied, type NotApplied } from "../result.js";
 import type { GameAccess } from "../schema.js";
+import { Stopwatch } from "../stopwatch.js";
 import { first, within } from "../time.js";
 import { post } from "../wire.js";
 import { type Saved, save } from "./saved.js";
@@ -20,7 +21,8 @@ export class Access {
   readonly #nodes: Nodes;
   readonly #closed = new AbortController();
   #saved: Saved;
-  #renewAtMS = 0;
+  #tokenAge = new Stopwatch();
+  #renewAfterMS = 0;
 
   constructor(config: Omit<PlayerConfig, "wallet" | "token">, saved: Saved) {
     this.#config = config;
@@ -45,7 +47,8 @@ export class Access {
     );
     if (result.effect !== "applied") return asNotApplied(result);
     const { access } = result.value;
-    this.#renewAtMS = access.expiresInMs < access.endsInMs ? Date.now() + Number(access.expiresInMs) / 2 : Infinity;
+    this.#tokenAge = new Stopwatch();
+    this.#renewAfterMS = access.expiresInMs < access.endsInMs ? Number(access.expiresInMs) / 2 : Infinity;
     this.#saved = { ...this.#saved, token: access.token, lobbyURL: access.lobbyUrl };
     save(this.#saved);
     this.latest = access;
@@ -56,8 +59,9 @@ export class Access {
   /** Renews the token halfway through each lifetime, until the launch ends or a node rejects the token. */
   async keepRenewing(): Promise<void> {
     const { signal } = this.#closed;
-    while (!signal.aborted && this.#renewAtMS < Infinity) {
-      if (Date.now() >= this.#renewAtMS && (await this.obtain()).effect === "not_applied") return;
+    while (!signal.aborted && this.#renewAfterMS < Infinity) {
+      const due = this.#tokenAge.elapsedMS >= this.#renewAfterMS;
+      if (due && (await this.obtain()).effect === "not_applied") return;
       await first([], checkEveryMS, signal);
     }
   }

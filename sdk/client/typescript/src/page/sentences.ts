@@ -2,7 +2,7 @@ import type { Failure } from "../result.js";
 import { localesOf } from "./money.js";
 import { needsRelaunch } from "./play.js";
 
-/** What players read, by error code. The first eight entries are general. */
+/** What players read, by error code. The first ten entries are general. */
 export const english = {
   ended: "Your session has ended. Any unfinished round is saved. Open the game again from the lobby.",
   ended_unknown:
@@ -13,6 +13,8 @@ export const english = {
   cost: "This round costs {cost}, and you have {balance}.",
   excluded: "You have excluded yourself permanently.",
   excluded_until: "You have excluded yourself until {time}. Your casino can then lift the exclusion.",
+  round_kept: "Any unfinished round is saved, and its win is yours.",
+  owed: "No bet was placed, because your casino must pay you first. Try again later, or contact its support.",
 
   action_not_allowed: "That choice is no longer available. The game now shows your current round.",
   bad_stake: "This bet is not available right now. You were not charged.",
@@ -52,7 +54,12 @@ export const english = {
 /** Newer sentences are optional, so that an existing translation still compiles. */
 export type Sentences = Omit<
   typeof english,
-  "cluster_replaced" | "token_revoked" | `excluded${string}` | `${"other" | "casino" | "jackpot"}_${string}`
+  | "cluster_replaced"
+  | "token_revoked"
+  | "round_kept"
+  | "owed"
+  | `excluded${string}`
+  | `${"other" | "casino" | "jackpot"}_${string}`
 > &
   Partial<typeof english>;
 
@@ -77,11 +84,14 @@ export function explain(failure: Failure, { language, sentences, amounts }: Expl
       minute.toLocaleString(localesOf(language), { dateStyle: "medium", timeStyle: "short" }),
     );
   };
-  if (block?.selfExclusion) return block.untilMS ? withTime(text.excluded_until, block.untilMS) : text.excluded;
+  if (block?.selfExclusion) {
+    return `${block.untilMS ? withTime(text.excluded_until, block.untilMS) : text.excluded} ${text.round_kept}`;
+  }
   if (code === "cluster_replaced") return text.cluster_replaced; // it promises nothing about the last round
   if (code === "jackpot_pending") return text.jackpot_pending;
   // The sentences for error codes say that no money has moved, which is not known here.
   if (failure.effect === "unknown" && !block) return needsRelaunch(failure) ? text.ended_unknown : text.unknown;
+  if (failure.owed) return text.owed;
   if (code === "loss_limit" && failure.limit === "other_currency") return text.other_currency;
   const general = needsRelaunch(failure) ? text.ended : text.unavailable;
   const parts = [Object.hasOwn(text, code) ? text[code as keyof Sentences] : general];
@@ -89,5 +99,6 @@ export function explain(failure: Failure, { language, sentences, amounts }: Expl
     parts.push(text.cost.replace("{cost}", () => amounts.cost).replace("{balance}", () => amounts.balance));
   }
   if (resumeAtMS) parts.push(withTime(text.resume, resumeAtMS));
+  if (code === "player_blocked") parts.push(text.round_kept);
   return parts.join(" ");
 }
