@@ -73,7 +73,10 @@ test("free rounds can wait, a loss limit names what is left, and a signed-out pl
   await button(page, "Play later").click();
   await page.getByLabel("Stake").selectOption("100");
   await spin(page);
-  await sees(page, "loss limit. You have €0.45 left of that limit. A stake of €0.20 or less is within it.");
+  await sees(
+    page,
+    "Daily loss: your limit is €0.45. You have €0.45 left of that limit. A stake of €0.20 or less is within it.",
+  );
   await inspect(page, "loss-limit");
   await page.getByLabel("Stake").selectOption("20");
   await spin(page);

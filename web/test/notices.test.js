@@ -137,6 +137,7 @@ test("a reality check is due once, whatever is reloaded, and names no loss of no
 test("a blocked player learns the kind of block and its term, but not its reason", async (t) => {
   const untilMs = Date.UTC(2099, 0, 1, 6, 30); // noon in the tab's time zone
   const blocked = "Your account is blocked. For details, contact support.";
+  const kept = "Any unfinished round is saved, and its win is yours.";
   for (const [block, text] of [
     [
       { selfExclusion: true, untilMs },
@@ -150,7 +151,8 @@ test("a blocked player learns the kind of block and its term, but not its reason
     const [page, unused] = [await open(t, await launch("harbor-lines")), await launch("harbor-lines")];
     await spin(page);
     await operate("BlockPlayer", { player, key: "k", person: "ann", reason: "a private reason", ...block });
-    const says = async (page) => assert.equal((await page.locator("dialog p").innerText()).replace(/\s/g, " "), text);
+    const says = async (page) =>
+      assert.equal((await page.locator("dialog p").innerText()).replace(/\s/g, " "), `${text} ${kept}`);
     await says(page);
     if (block.selfExclusion && block.untilMs) await inspect(page, "excluded").then(() => audit(page, "excluded"));
     await reload(page);

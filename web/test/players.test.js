@@ -130,7 +130,7 @@ test("the page follows Great Britain's rules", async (t) => {
     page,
     new RegExp(`playing for 1\\d minutes. In that time you have ${netMinor > 0 ? "won" : "lost"} ${net}`),
   );
-  await page.keyboard.press("Space");
+  for (const key of ["Space", "Escape", "Escape"]) await page.keyboard.press(key);
   await fitsDevices(page, "launched-reality-check", page, ["dialog"]);
   await button(page.getByRole("dialog"), "History").click();
   await button(page, "Verify round 2").waitFor();

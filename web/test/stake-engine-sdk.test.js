@@ -103,7 +103,7 @@ test("a limit is explained, and the game is not loaded again until its page can 
   await player.open(page, { lobbyUrl: "https://casino.example" });
   await button(page, "Raise").click();
   await button(page, "Spin").click();
-  await sees(page, "over your loss limit. You have €1.50 left of that limit. A stake of €1.00 or less is within it.");
+  await sees(page, "your limit is €1.50. You have €1.50 left of that limit. A stake of €1.00 or less is within it.");
   await inspect(page, "stake-engine-refusal");
   await page.evaluate(`{ const real = fetch; self.down = true;
     fetch = (url, init) => (down && init?.method === "HEAD" ? Promise.reject(new TypeError()) : real(url, init)); } 0`);

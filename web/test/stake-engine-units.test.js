@@ -202,11 +202,11 @@ test("a deposit at the casino reloads a game only if its balance is too low to p
 const settled = () => new Promise(setImmediate);
 
 /** Starts an adapter on a wallet of 1,000 cents. Each bet of 100 takes the next result: a win in cents or a failure. */
-async function startAdapter(t, results, { webSDK = true, presentation = {}, answers = [] } = {}) {
+async function startAdapter(t, results, { webSDK = true, presentation = {}, answers = [], seamless } = {}) {
   t.mock.timers.enable({ apis: ["setTimeout"] });
   const { Adapter } = await load("stake-engine/adapter");
   const modes = [{ name: "base", original: "base", costX100: 100 }];
-  const wallet = { ...euro, balanceMinor: 1000n, carryFraction: 0n, walletSeq: 1n, sessions: [] };
+  const wallet = { ...euro, balanceMinor: 1000n, carryFraction: 0n, walletSeq: 1n, sessions: [], seamless, owed: [] };
   const pay = (changeMinor) => {
     wallet.balanceMinor += changeMinor;
     return { ...wallet, walletSeq: ++wallet.walletSeq };
@@ -235,9 +235,9 @@ async function startAdapter(t, results, { webSDK = true, presentation = {}, answ
       for (;;) yield { effect: "applied", value: await new Promise((resolve) => (change = resolve)) };
     },
   };
-  const [shown, heard] = [[], []];
+  const [shown, heard, texts] = [[], [], []];
   const screen = {
-    ask: async (title) => shown.push(title) && (answers.shift() ?? 0),
+    ask: async (title, text) => texts.push(text) && shown.push(title) && (answers.shift() ?? 0),
     reload: () => new Promise(() => shown.push("reload")),
   };
   const lobby = {
@@ -252,7 +252,7 @@ async function startAdapter(t, results, { webSDK = true, presentation = {}, answ
   adapter.followBalance();
   await adapter.respond("/wallet/authenticate", "");
   const play = () => adapter.respond("/wallet/play", '{"mode":"base","amount":1000000}');
-  return { adapter, play, shown, heard, deposit: (amountMinor) => change(pay(amountMinor)) };
+  return { adapter, play, shown, heard, texts, wallet, deposit: (amountMinor) => change(pay(amountMinor)) };
 }
 
 test("a result stays hidden until the game has had time to show it, or bets again", async (t) => {
@@ -281,6 +281,25 @@ test("a deposit during the last affordable spin is offered after it", async (t) 
   t.mock.timers.tick(5000);
   await settled();
   assert.deepEqual(shown, ["Your balance has changed", "reload"]);
+});
+
+test("a win that the casino has not paid is shown as owed, and explains the refused bet", async (t) => {
+  const refusal = { effect: "not_applied", code: "casino_unavailable", owed: true };
+  const options = { seamless: true, webSDK: false };
+  const { adapter, play, heard, texts, wallet } = await startAdapter(t, [300n, refusal], options);
+  await play();
+  await adapter.respond("/wallet/end-round", "");
+  Object.assign(wallet, { balanceMinor: 900n, owed: [{ kind: "win", round: "r-2", amountMinor: 300n }] });
+  t.mock.timers.tick(9000);
+  await settled();
+  const owed = "Your win of 300 has not been paid yet.";
+  assert.deepEqual([adapter.status, heard.at(-1)], [["Balance at your casino 900", owed], 900n]);
+  await play();
+  assert.ok(texts[0].startsWith(`${owed} No bet was placed, because your casino must pay you first.`), texts[0]);
+  Object.assign(wallet, { balanceMinor: 1200n, owed: [] });
+  t.mock.timers.tick(4000);
+  await settled();
+  assert.deepEqual([adapter.status, heard.at(-1)], [[], 1200n]);
 });
 
 test("a press pays for one prompt bet", async (t) => {

@@ -114,7 +114,7 @@ test("a round that cannot be looked up still pays", async (t) => {
     route.continue({ postData: { ...route.request().postDataJSON(), step: "999" } }),
   );
   await page.reload();
-  await sees(page, `It paid €${round.payout / 1e6}.`);
+  await sees(page, `It won €${round.payout / 1e6}.`);
   await button(page, "Continue").click();
   const { balance } = await started(page);
   assert.deepEqual([balance.amount, await player.micros()], Array(2).fill(100e6 - bonusCost + round.payout));
@@ -222,7 +222,7 @@ test("a jackpot is shown and paid on top of the book", async (t) => {
     const { round, balance } = await play(page, bonus);
     assert.equal(balance.amount, 100e6 - bonusCost);
     const ended = endRound(page);
-    await sees(page, "The grand jackpot has paid you €0.02");
+    await sees(page, "You have won the grand jackpot of €0.02");
     await button(page, "Continue").click();
     assert.deepEqual([await ended, await player.micros()], Array(2).fill(balance.amount + round.payout + 20_000));
   }

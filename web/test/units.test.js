@@ -23,6 +23,25 @@ test("draws are those of the published vectors", async () => {
   }
 });
 
+test("a loss limit is named, with the stake that fits now or the time at which one does", async () => {
+  const { describeLossLimit } = await load("play/advice");
+  const [tomorrow, nextMonth] = [new Date(2030, 0, 11).getTime(), new Date(2030, 1, 1).getTime()];
+  const daily = (value, used) => ({ kind: "daily_loss", value, used, resetsAtMs: BigInt(tomorrow) });
+  const monthly = (value, used) => ({ kind: "monthly_loss", value, used, resetsAtMs: BigInt(nextMonth) });
+  const game = { stakeMultipleMinor: 1n, modes: [{ name: "base", costX100: 100 }] };
+  const rules = { modes: ["base"], betLevelsMinor: [10n, 100n, 200n] };
+  for (const [limits, resumeAtMS, want] of [
+    [[monthly(100n, 400n)], 0, /Monthly loss: your limit is 100\. .* on February 1, 2030.*stake of 100 or less\.$/],
+    [[monthly(300n, 400n)], nextMonth, /again on Feb 1, 2030.* Monthly loss: your limit is 300\.$/],
+    [[daily(100n, 100n), monthly(150n, 100n)], 0, /Daily loss: .* on January 11, 2030.*stake of 10 or less\.$/],
+    [[daily(150n, 0n)], 0, /Daily loss: your limit is 150\. You have 150 left .* of 100 or less is within it\.$/],
+    [[daily(5n, 0n)], 0, /Daily loss: your limit is 5\. You have 5 left of that limit\.$/],
+  ]) {
+    const failure = { effect: "not_applied", code: "loss_limit", limit: limits[0].kind, resumeAtMS };
+    assert.match(describeLossLimit(failure, { game, session: { limits, rules } }, 200n, String), want);
+  }
+});
+
 test("a return up to the cost is not celebrated", async () => {
   const { money } = await load("common/format");
   const { outcomeOf } = await load("play/outcome");

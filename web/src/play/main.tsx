@@ -3,6 +3,7 @@ import { explain } from "@edgereel/client/page";
 import { useEffect, useState } from "preact/hooks";
 import { Header } from "../common/parts";
 import { type Site, start, useRoute } from "../common/site";
+import { describeOwed } from "./advice";
 import { Connection, Gaps, Regions } from "./connection";
 import { loadLanguage } from "./language";
 import { startLaunched } from "./launched";
@@ -37,7 +38,8 @@ function Page({ site, state, games }: { site: Site; state: PlayState; games: Gam
         </nav>
         <span class="quiet">
           {site.demo && "Play money "}
-          {!game && <code>{state.money(state.balanceMinor)}</code>}
+          {!game && <code>{state.money(state.balanceMinor)}</code>}{" "}
+          {!game && describeOwed(state.owed, state.current?.session, state.money)}
         </span>
       </Header>
       {game ? <Room key={game.id} site={site} state={state} game={game} /> : <Lobby state={state} games={games} />}

@@ -5,8 +5,8 @@ import type { Controls, Wager } from "@edgereel/client/game";
 import type { Amount } from "@edgereel/client/page";
 import type { VNode } from "preact";
 import { useRef } from "preact/hooks";
-import { describeReturn, isUndelivered } from "../round/money";
-import { describeRealityCheck } from "./advice";
+import { describeReturn } from "../round/money";
+import { describeOwed, describeRealityCheck } from "./advice";
 import { Dialog } from "./dialog";
 import { Exit } from "./exit";
 import { describePrize } from "./outcome";
@@ -29,7 +29,12 @@ export function useNotice(
   const totalled = seen?.marks.totalled ?? [];
   begun.current ??= seen?.marks.begun || (totalled.includes(lastGrant) ? "" : lastGrant);
   begun.current ||= session.openRound?.grantId ?? "";
-  const notice = (title: string, texts: string[], proceed?: [label: string, action: () => void], other?: VNode) => {
+  const notice = (
+    title: string,
+    texts: string[],
+    proceed?: [label: string, action: () => void],
+    { other, needsChoice }: { other?: VNode; needsChoice?: boolean } = {},
+  ) => {
     const close = () => {
       proceed?.[1]();
       state.onChange();
@@ -46,7 +51,13 @@ export function useNotice(
       </>
     );
     return (
-      <Dialog key={title} title={title} actions={actions} close={proceed && [proceed[0], close]}>
+      <Dialog
+        key={title}
+        title={title}
+        actions={actions}
+        close={proceed && [proceed[0], close]}
+        needsChoice={needsChoice}
+      >
         {texts.filter(Boolean).map((text, i) => (
           <p key={i}>{text}</p>
         ))}
@@ -58,22 +69,24 @@ export function useNotice(
     begun.current = grantId;
   };
 
-  if (state.ended) return notice(t("stopped"), [state.ended]);
+  // A dialog covers the line that says this.
+  const owed = describeOwed(state.owed, session, money);
+  if (state.ended) return notice(t("stopped"), [state.ended, owed]);
   if (state.busy && !state.verifying) return undefined;
   if (lobby.paused) return notice(t("paused"), [t("pausedText")]);
   if (state.finished)
     return notice(
       t("finished"),
-      [resultOf(state), describePrize(state.finished.result?.jackpot, money, state.tierName)],
+      [resultOf(state), describePrize(state.finished.result?.jackpot, money, state.tierName), owed],
       [t("continue"), () => state.dismissFinished()],
     );
   if (session.openRound) return undefined;
   if (controls.freeRoundsPostponed) begun.current = "";
   if (begun.current && begun.current !== wager.grantId) {
     const ended = session.grant(begun.current);
-    const total = ended ? t("freeTotal", { win: money(ended.wonMinor) }) : t("finishedUnknown");
+    const total = ended ? t("freeTotal", { win: money(ended.wonMinor) }) : unknownResult(state);
     const next = t("freeThenPaid", { stake: money(cost), balance: money(state.balanceMinor) });
-    return notice(t("freeOver"), [total, wager.grantId ? "" : next], [t("continue"), begin("")]);
+    return notice(t("freeOver"), [total, owed, wager.grantId ? "" : next], [t("continue"), begin("")]);
   }
   const grant = !begun.current && wager.grantId && session.grant(wager.grantId);
   if (grant)
@@ -81,11 +94,13 @@ export function useNotice(
       t("freeTitle", { count: grant.roundsLeft }),
       termsOf(state, grant),
       [t("continue"), begin(grant.grantId)],
-      <Postpone state={state} controls={controls} />,
+      { other: <Postpone state={state} controls={controls} /> },
     );
   if (!session.realityCheck.due) return undefined;
   const text = describeRealityCheck(session.realityCheck, money);
-  return notice(t("realityCheck"), [text], [t("keepPlaying"), () => session.realityCheck.acknowledge()]);
+  return notice(t("realityCheck"), [text], [t("keepPlaying"), () => session.realityCheck.acknowledge()], {
+    needsChoice: true,
+  });
 }
 
 /** Switches between the player's free rounds and paid ones. */
@@ -112,11 +127,18 @@ function termsOf({ money }: PlayState, { stakeMinor, maxWinMinor, expiresAtMs }:
   ];
 }
 
-function resultOf({ money, finished, current }: PlayState): string {
+const unknownResult = ({ wallet }: PlayState) => t(wallet.seamless ? "seeHistory" : "finishedUnknown");
+
+function resultOf(state: PlayState): string {
+  const { money, finished, current, wallet } = state;
   const round = finished?.result;
-  if (!round) return t("finishedUnknown");
-  // The other texts say that the money is in the balance.
-  if (isUndelivered(round.delivery)) return t("lastRound", { result: describeReturn(round, money) });
+  if (!round) return unknownResult(state);
+  // The other texts say that the money is in the balance, which needs the casino's word.
+  const acknowledged = round.delivery === "acknowledged" || round.delivery === "ended";
+  if (wallet.seamless && !acknowledged) {
+    const delivery = round.delivery === "settled" ? round.delivery : state.unpaid(round.round);
+    return t("lastRound", { result: describeReturn({ ...round, delivery }, money) });
+  }
   const win = money(round.paidMinor);
   if (round.resolution === "refund") return t("finishedRefund", { win });
   if (round.resolution) return t("finishedForYou", { win });

@@ -1,6 +1,6 @@
 import type { Game, Session } from "@edgereel/client";
 import { RoundHistory } from "@edgereel/client/game";
-import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { clock } from "../common/format";
 import { State, Table } from "../common/parts";
 import { noteOf } from "../round/money";
@@ -11,14 +11,17 @@ import "./rounds.css";
 
 const numberOf = (round: string) => Number(round.split("-")[1]);
 
-function useHistory({ player }: PlayState, game: Game) {
-  const [history] = useState(() => new RoundHistory(player, game.id));
+/** Changes if a payment is found to be owed, is refused or is made. The rounds' notes are then read again. */
+const paymentsOf = ({ owed }: PlayState) => owed.map(({ round, delivery }) => `${round} ${delivery}`).join();
+
+function useHistory(state: PlayState, game: Game) {
+  const history = useMemo(() => new RoundHistory(state.player, game.id), [paymentsOf(state)]);
   const [status, setStatus] = useState<"loading" | "notLoaded" | "olderRounds">("loading");
   const more = async () => {
     setStatus("loading");
     setStatus((await history.more()) ? "notLoaded" : "olderRounds");
   };
-  useEffect(() => void more(), []);
+  useEffect(() => void more(), [history]);
   return { history, status, more };
 }
 
@@ -58,7 +61,16 @@ export function Rounds({ state, game, session }: { state: PlayState; game: Game;
   }, [asked?.verdict]);
   const [{ opened, back }, setOpened] = useState<{ opened?: string; back?: string }>({});
   useLayoutEffect(() => document.getElementById(`round-${back}`)?.focus(), [back]);
-  if (opened) return <PastRound state={state} game={game} id={opened} onBack={() => setOpened({ back: opened })} />;
+  if (opened)
+    return (
+      <PastRound
+        key={paymentsOf(state)}
+        state={state}
+        game={game}
+        id={opened}
+        onBack={() => setOpened({ back: opened })}
+      />
+    );
   return (
     <div class="rounds">
       <h2>{t("rounds")}</h2>

@@ -5,6 +5,7 @@ import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { hueOf, rolesOf, sampleOf } from "../screen/symbols";
 import { Meters, ScreenView, WinList } from "../screen/view";
+import { describeOwed } from "./advice";
 import { Banner, useBonus } from "./bonus";
 import { AutoplayDialog, PurchaseDialog } from "./confirm";
 import { Trouble } from "./connection";
@@ -81,6 +82,11 @@ export function Slot(props: Props) {
 
   const step = async (bet: Bet): Promise<PlayResponse | undefined> => {
     if (!state.canPlay) return undefined;
+    // A check can fall due after the last render, for example while the device sleeps.
+    if (!session.openRound && session.realityCheck.due) {
+      state.onChange();
+      return undefined;
+    }
     const charged = "action" in bet ? wager : bet;
     display.spin();
     bonus.setStarted(true);
@@ -140,6 +146,7 @@ export function Slot(props: Props) {
 
   const [jackpot, latest] = [state.jackpotOf(game), display.steps.at(-1)];
   const prize = display.text ? latest?.jackpot : undefined;
+  const unpaid = display.text && state.unpaid(latest?.round);
   const look = { won: display.won, money, names: rules?.symbols };
   const feature = display.text && display.shown && describeFeature(display.shown, rules);
   const mayGamble = actionsOf(game, round).some(({ name }) => name === "gamble");
@@ -181,6 +188,7 @@ export function Slot(props: Props) {
         {round || spinBet || purchases.length > 0 ? display.text : t("noBets")}
         {/* Preact recreates empty text nodes on each render, which can make a screen reader repeat the result. */}
         {feature ? <small> · {feature}</small> : null}
+        {unpaid ? <small> · {t("paymentPending")}</small> : null}
         {prize && <small class="with-prize"> {describePrize(prize, money, state.tierName)}</small>}
       </p>
       <p class="facts">
@@ -231,6 +239,9 @@ export function Slot(props: Props) {
           </button>
         </div>
       </div>
+      <p aria-live="polite" class="owed">
+        {describeOwed(state.owed, session, money) || null}
+      </p>
       <Trouble state={state} />
       {notice}
       {panel === "rules" && (

@@ -4,6 +4,7 @@ import type {
   Game,
   Jackpot,
   JackpotPrize,
+  OwedPayment,
   Player,
   PlayerRound,
   PlayResponse,
@@ -70,6 +71,8 @@ export interface Gap {
 /** The state of one player on this page. Lists are ordered newest first. */
 export class PlayState {
   balanceMinor: bigint;
+  /** What a seamless casino has yet to pay. It changes together with `balanceMinor`. */
+  owed: readonly OwedPayment[];
   rounds: Round[] = [];
   gaps: Gap[] = [];
   payments: WalletChange[] = [];
@@ -106,6 +109,8 @@ export class PlayState {
   #stale = false;
   /** Whether a step that was sent before a reload can still arrive, and whether one may have. */
   #lateStep: "possible" | "arrived" | "no" = "possible";
+  /** Whether `trouble` says that the casino has to pay before the next bet. */
+  #awaitsPayment = false;
   readonly #casino: CasinoBalance | undefined;
 
   constructor(
@@ -115,11 +120,12 @@ export class PlayState {
   ) {
     this.#newest = wallet;
     this.balanceMinor = wallet.balanceMinor;
+    this.owed = wallet.owed ?? [];
     this.lobby = new Lobby(launched ?? { lobbyURL: "#lobby" });
     this.lobby.onChange = () => this.onChange();
     this.pots = new Pots(player, { currency: wallet.currency, game: launched?.game.id });
     this.pots.onChange = () => this.onChange();
-    if (wallet.seamless) this.#casino = new CasinoBalance(player, (read) => this.#sawCasino(read));
+    if (wallet.seamless) this.#casino = new CasinoBalance(player, () => this.#sawCasino(), wallet);
     this.lobby.onCashier = () => void this.#casino?.expectDeposit();
     if (!launched?.demo) void this.#follow();
   }
@@ -137,7 +143,13 @@ export class PlayState {
     return this.pots.jackpots.find(({ pool }) => pool?.games.includes(game.id));
   }
 
+  /** Returns the state of a round's payment if the casino still owes it, and otherwise "". */
+  unpaid(round: string | undefined): string {
+    return this.owed.find((payment) => payment.round === round)?.delivery ?? "";
+  }
+
   tell(trouble: string): void {
+    this.#awaitsPayment = false;
     this.#set({ trouble, needsDeposit: false });
   }
 
@@ -199,9 +211,14 @@ export class PlayState {
       this.gaps = [{ atMS: Date.now(), tookMS, from, to: this.player.node }, ...this.gaps].slice(0, historyLimit);
     }
     this.#set({ tookMS, waitingSinceMS: undefined });
-    // The message names the balance, which the player may have spent elsewhere in the casino.
-    if (result.effect !== "applied" && result.code === "insufficient_funds") await this.#casino?.expectDeposit();
-    if (result.effect !== "applied") this.#fail(result, listedCostMinor);
+    if (result.effect === "applied") {
+      this.#casino?.played(result.value);
+    } else {
+      const reading = this.#casino?.failed(result);
+      // The message names the balance, which the player may have spent elsewhere in the casino.
+      if (result.code === "insufficient_funds") await reading;
+      this.#fail(result, listedCostMinor);
+    }
     // After a rejection, the rules or the open round may differ from what the page shows.
     if (result.effect === "not_applied" && !this.ended) await this.#reread(openBefore);
     if (result.effect === "not_applied" && result.limit?.endsWith("_loss") && this.current)
@@ -274,10 +291,11 @@ export class PlayState {
   }
 
   #fail(failure: Failure, costMinor: Amount = 0n): void {
-    const amounts = { cost: this.money(costMinor), balance: this.money(this.#newest.balanceMinor) };
+    const amounts = { cost: this.money(costMinor), balance: this.money(this.#funds.balanceMinor) };
     const text = describeFailure(failure, amounts);
     if (needsRelaunch(failure) && !this.ended) this.lobby.stopped(failure.code);
     if (needsRelaunch(failure)) this.#casino?.stop();
+    this.#awaitsPayment = Boolean(failure.owed);
     this.needsDeposit = failure.code === "insufficient_funds" && !this.launched?.demo;
     this.#set(needsRelaunch(failure) ? { ended: text } : { trouble: text });
   }
@@ -309,7 +327,12 @@ export class PlayState {
     round.open = played.roundOpen;
     this.lobby.shown(played);
     this.#saw({ walletSeq: played.position.walletSeq, balanceMinor: played.balanceMinor });
-    this.#set({ balanceMinor: this.#newest.balanceMinor });
+    this.#set(this.#funds);
+  }
+
+  /** The newest figures, which the screen does not show during a step. */
+  get #funds(): Pick<PlayState, "balanceMinor" | "owed"> {
+    return { balanceMinor: (this.#casino ?? this.#newest).balanceMinor, owed: this.#casino?.owed ?? [] };
   }
 
   #saw(state: { walletSeq: bigint; balanceMinor: bigint }): void {
@@ -318,11 +341,11 @@ export class PlayState {
   }
 
   /** The casino's balance can change without an operation of the wallet. */
-  #sawCasino(wallet: Wallet): void {
-    if (wallet.walletSeq < this.#newest.walletSeq) return;
-    if (this.needsDeposit && wallet.balanceMinor !== this.#newest.balanceMinor) this.trouble = "";
-    // The sequence stays, so that the changes that are not known yet still cause a refresh.
-    this.#newest = { walletSeq: this.#newest.walletSeq, balanceMinor: wallet.balanceMinor };
+  #sawCasino(): void {
+    const { balanceMinor, owed } = this.#funds;
+    const deposited = this.needsDeposit && balanceMinor !== this.balanceMinor;
+    const paid = this.#awaitsPayment && owed.length === 0;
+    if (deposited || paid) this.trouble = "";
     if (!this.busy) this.#set({});
   }
 
@@ -343,13 +366,14 @@ export class PlayState {
       if (!this.busy && this.current?.session.openRound) this.#stale ||= value.walletSeq > this.#newest.walletSeq;
       if (value.kind === "play" && this.#lateStep === "possible") [this.#lateStep, this.#stale] = ["arrived", true];
       this.#saw(value);
+      this.#casino?.changed(value);
       if (!this.busy) this.#set({});
     }
   }
 
   #set(change: Partial<PlayState>): void {
     Object.assign(this, change);
-    if (!this.busy) this.balanceMinor = this.#newest.balanceMinor;
+    if (!this.busy) Object.assign(this, this.#funds);
     this.lobby.balance(this.balanceMinor);
     if (!this.busy && this.#stale) {
       this.#stale = false;

@@ -1,9 +1,12 @@
 // Says what a round cost and what became of its money, in the same words on every page.
 
 import type { RoundRecord } from "@edgereel/client";
+import { isUndelivered } from "@edgereel/client/game";
 import type { Amount } from "@edgereel/client/page";
 import type { Tone } from "../common/parts";
 import { type TextKey, t } from "../play/texts";
+
+export { isUndelivered };
 
 type Money = (minor: Amount) => string;
 type Ending = Omit<NonNullable<RoundRecord["ending"]>, "timeMs">;
@@ -11,9 +14,6 @@ type Ending = Omit<NonNullable<RoundRecord["ending"]>, "timeMs">;
 export const roundNumberOf = (round: string) => round.slice(round.lastIndexOf("-") + 1);
 
 export const describeCost = (round: RoundRecord, money: Money) => (round.free ? t("free") : money(round.costMinor));
-
-/** Reports whether a round's win or refund is still on its way to the casino. */
-export const isUndelivered = (delivery = "") => !["", "acknowledged", "settled", "ended"].includes(delivery);
 
 /** Returns undefined if the round has nothing to pay. */
 export function paymentOf({ paidMinor, resolution, delivery }: Ending): { tone: Tone; text: TextKey } | undefined {

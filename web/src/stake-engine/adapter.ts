@@ -13,6 +13,7 @@ import {
   roundWinOf,
   stakesOf,
 } from "@edgereel/client/page";
+import { describeOwed } from "../play/advice";
 import { describeFailure, sentences, t } from "../play/texts";
 import type { Bookmark, Bookmarks } from "./bookmark";
 import { type Book, finish, persist, readBook, refresh } from "./books";
@@ -101,9 +102,12 @@ export class Adapter {
   async followBalance(): Promise<void> {
     const { player, wallet, demo } = this.#launched;
     if (wallet.seamless) {
-      this.#casino = new CasinoBalance(player, (read) => {
-        if (!this.#active && !this.#playing) this.#saw(read); // a reading during a round could lack its win
-      });
+      const onWallet = (read: Wallet) => {
+        if (this.#active || this.#playing) return; // a reading during a round could lack its win
+        this.#funds = read;
+        this.#saw(read);
+      };
+      this.#casino = new CasinoBalance(player, onWallet, wallet);
       this.#lobby.onCashier = () => void this.#casino?.expectDeposit();
     } else if (!demo) {
       for await (const change of player.changes(wallet.walletSeq)) {
@@ -122,12 +126,16 @@ export class Adapter {
         error instanceof CallError
           ? error.failure
           : { effect: "unknown", code: "internal", message: String(error), hint: "", refused: true };
-      const reason = reasonOf(failure, this.#launched, this.#wanted);
+      const reading = this.#casino?.failed(failure);
+      if (failure.owed) await reading;
+      const owed = failure.owed ? this.#describeOwed() : "";
+      const reason = `${owed} ${reasonOf(failure, this.#launched, this.#wanted)}`.trim();
       if (needsRelaunch(failure)) this.#stop(failure);
       else if ((await this.#explain(path, failure, reason)) === "retry") return await this.respond(path, body);
       return errorReply(failure, reason);
     } finally {
-      this.#casino?.postpone();
+      const { last } = this.#launched.session;
+      if (last) this.#casino?.played(last);
       this.#showBalance();
     }
   }
@@ -142,6 +150,7 @@ export class Adapter {
       this.#grant && t("freeRoundsLeft", { count: this.#freeRoundsLeft(this.#grant) }),
       this.#grant && t("cashBalance", { balance: money({ fractions: this.#cashWithout(this.#unseen) }) }),
       this.#untoldMinor !== undefined && t("casinoBalance", { balance: money(this.#untoldMinor) }),
+      this.#describeOwed() || false,
       showNetPosition && t("netPosition", { amount: money(netMinor - (this.#unseen?.roundWinMinor ?? 0n)) }),
       showElapsedTime && t("elapsed", { time: new Date(elapsedMS).toISOString().slice(11, 19) }),
       performance.now() > this.#slowAtMS && sentences()[session.jackpotPending ? "jackpot_pending" : "unknown"],
@@ -151,6 +160,13 @@ export class Adapter {
   /** Tells the lobby a result that is being kept back, because the page is about to be replaced. */
   leave(): void {
     this.#suspense.reveal();
+  }
+
+  /** Leaves out the round that the game is still showing. */
+  #describeOwed(): string {
+    const { session, money } = this.#launched;
+    const owed = this.#casino?.owed.filter(({ round }) => round !== this.#suspense.round);
+    return describeOwed(owed ?? [], session, money);
   }
 
   #stop(failure: Failure): void {
@@ -169,7 +185,6 @@ export class Adapter {
     // A pending step means that an earlier call is still running.
     if (code === "step_pending" || !path.startsWith("/wallet/")) return "reply";
     const needsDeposit = code === "insufficient_funds";
-    if (needsDeposit) void this.#casino?.expectDeposit();
     const link = needsDeposit && this.#lobby.urls.cashier ? "cashier" : "exit";
     // A round freezes after its stake was taken.
     const noBet = isBet && effect !== "unknown" && code !== "round_frozen";
@@ -319,6 +334,7 @@ export class Adapter {
     const first = unwrap(played);
     this.#suspense.spinning(first.round);
     this.#lobby.played(first);
+    this.#casino?.played(first);
     const amount = toMicros(fractionsOf(bet.stakeMinor), wallet);
     const bookmark = { round: first.round, mode: sent, amount, event: null };
     if (first.roundOpen) this.#bookmarks.save(bookmark);
@@ -395,6 +411,7 @@ export class Adapter {
     if (!last) return;
     const paid = last.roundOpen ? await finish(this.#launched.session, last.round) : last;
     if (last.roundOpen) this.#funds = paid ?? (await this.#readWallet());
+    else if (isOwed(last, this.#casino)) await this.#readWallet(); // the step's balance includes the win
     await this.#announce(last);
     this.#active = undefined;
     this.#bookmarks.save(undefined);
@@ -428,6 +445,7 @@ export class Adapter {
   /** Stops the page after the last free round, so that autoplay cannot continue with the player's money. */
   async #leaveSpentGrant(): Promise<void> {
     if (!this.#grant || this.#freeRoundsLeft(this.#grant) > 0) return;
+    if (this.#casino) await this.#readWallet(); // the casino may not have paid the last round
     await this.#dialogs.freeRoundsOver(this.#grant.grantId, { fractions: this.#cashWithout(this.#paidEarly) });
     await this.#screen.reload();
   }
@@ -457,7 +475,8 @@ export class Adapter {
 
   /** The balance and the carry, without the win of a round, in fractions of a minor unit. */
   #cashWithout(paid: PlayResponse | undefined): bigint {
-    const win = paid ? fractionsOf(roundWinOf(paid)) : 0n;
+    const included = paid && !("owed" in this.#funds && isOwed(paid, this.#funds));
+    const win = included ? fractionsOf(roundWinOf(paid)) : 0n;
     return max(0n, fractionsOf(this.#funds.balanceMinor) + this.#funds.carryFraction - win);
   }
 
@@ -485,6 +504,9 @@ export class Adapter {
 }
 
 const max = (a: bigint, b: bigint) => (a > b ? a : b);
+
+const isOwed = ({ round }: PlayResponse, funds: Wallet | CasinoBalance | undefined) =>
+  funds?.owed?.some((payment) => payment.round === round);
 
 function fieldsOf(body: string): Fields {
   try {

@@ -1,11 +1,13 @@
 // Tells a bet that the player asked for from one that a game placed by itself.
 
+import { Stopwatch } from "../../../sdk/client/typescript/src/stopwatch";
+
 /** How long a game may take to turn a press into a bet. */
 const pressLastsMS = 3000;
 
 export class Presses {
-  /** When the unused press was made or released. */
-  #atMS: number | undefined;
+  /** The time since the unused press was made or released. */
+  #age: Stopwatch | undefined;
 
   /** Call it before the game's scripts run, so that none of their listeners can hide an event. */
   listen(isForGame: (event: Event) => boolean): void {
@@ -22,18 +24,18 @@ export class Presses {
   }
 
   press(): void {
-    this.#atMS = performance.now();
+    this.#age = new Stopwatch();
   }
 
   /** Many buttons act when they are released, however long they were held. That is not a second press. */
   release(): void {
-    if (this.#atMS !== undefined) this.press();
+    if (this.#age) this.press();
   }
 
   /** Reports whether there was a recent press, and uses it up. */
   take(): boolean {
-    const recent = this.#atMS !== undefined && performance.now() - this.#atMS < pressLastsMS;
-    this.#atMS = undefined;
+    const recent = this.#age !== undefined && this.#age.elapsedMS < pressLastsMS;
+    this.#age = undefined;
     return recent;
   }
 }

@@ -1,0 +1,170 @@
+// The play page beside the books of a casino that pays late.
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { test } from "node:test";
+import {
+  audit,
+  button,
+  demo,
+  fitsDevices,
+  link,
+  operate,
+  origin,
+  playRound,
+  rows,
+  sees,
+  spin,
+  tab,
+} from "./browser.js";
+
+const sandboxFile = (name) => readFileSync(`${process.env.EDGEREEL_SANDBOX}/${name}`, "utf8").trim();
+const Authorization = `Bearer ${sandboxFile("key")}`;
+const euros = (minor) => (minor / 100).toLocaleString("en", { style: "currency", currency: "EUR" });
+const refusedText = "Your casino has refused the payment. Please contact its support.";
+
+async function setFaults(body) {
+  const response = await fetch(`${sandboxFile("url")}/faults`, { method: "POST", headers: { Authorization }, body });
+  assert.ok(response.ok, await response.text());
+}
+
+/** Adds up the player's rows in the casino's transaction file. */
+function bookedMinor(player) {
+  const booked = sandboxFile("transactions.csv")
+    .split("\n")
+    .map((row) => row.split(","))
+    .filter((row) => row[4] === player);
+  return booked.reduce((sum, row) => sum + Math.round(row[7] * 100) * (row[3] === "WITHDRAW" ? -1 : 1), 100_000);
+}
+
+async function open(t, player) {
+  await setFaults("");
+  const casinoToken = sandboxFile(`${player}.token`);
+  const request = { player, casinoToken, currency: "EUR", game: "harbor-lines", mode: "real", lobbyUrl: origin };
+  const page = await tab(t, { reducedMotion: "reduce", viewport: { width: 390, height: 664 } });
+  await page.addInitScript("delete self.WebTransport"); // the test counts requests
+  await page.goto((await operate("LaunchService/Launch", request)).url);
+  await page.locator(".spin").waitFor();
+  return page;
+}
+
+/** Returns the amount of the first round that pays anything. */
+async function playUntilWin(page) {
+  for (;;) {
+    await playRound(page);
+    const [, amount] = (await page.locator(".outcome").innerText()).match(/€([\d,.]+)/) ?? [];
+    if (amount) return Math.round(amount.replaceAll(",", "") * 100);
+  }
+}
+
+/** Waits until the page says `owed`. The balance beside it must then be the casino's. */
+async function expectScreen(page, player, owed) {
+  await page.waitForFunction((text) => document.querySelector(".owed")?.textContent === text, owed);
+  assert.equal(await page.locator(".balance b").innerText(), euros(bookedMinor(player)));
+}
+
+/** Resolves when the page's watch reports the state of a win. */
+const watchedWin = (page) =>
+  page.waitForResponse(async (response) => {
+    const { changes = [] } = response.url().endsWith("/WatchWallet") ? await response.json() : {};
+    return changes.some(({ delivery }) => delivery);
+  });
+
+test("a win is shown as owed while it is delayed and refused, and joins the balance when it is paid", async (t) => {
+  const { player, wallet } = demo.players[0];
+  const page = await open(t, player);
+  await page.evaluate(() => {
+    const line = document.querySelector(".owed");
+    self.everOwed = false;
+    new MutationObserver(() => (self.everOwed = true)).observe(line, { childList: true });
+  });
+  let reads = 0;
+  page.on("request", (request) => {
+    // The same call also probes nodes and prepares a session, but then has a second field.
+    if (request.url().endsWith("/GetWallet") && request.postData() === JSON.stringify({ wallet })) reads++;
+  });
+  await Promise.all([watchedWin(page), playUntilWin(page)]);
+  await expectScreen(page, player, "");
+  assert.deepEqual([reads, await page.evaluate("everOwed")], [0, false], "a prompt win");
+
+  await setFaults("win=hang");
+  const winMinor = await playUntilWin(page);
+  const unpaidMinor = bookedMinor(player);
+  const owed = `Your win of ${euros(winMinor)} has not been paid yet.`;
+  await expectScreen(page, player, owed);
+  assert.match(await page.locator(".outcome").innerText(), /not paid yet/);
+  assert.ok(reads > 0);
+  await audit(page, "owed-delayed");
+
+  await setFaults("win=refuse");
+  const refused = `${owed} ${refusedText}`;
+  await spin(page);
+  await sees(page, "No bet was placed, because your casino must pay you first.");
+  await expectScreen(page, player, refused);
+  await fitsDevices(page, "owed-refused", page, [".owed", ".trouble", ".balance", ".spin"]);
+
+  // Without the casino's balance, the page gets the last known one.
+  await setFaults("win=refuse&balance=refuse");
+  await page.reload();
+  await expectScreen(page, player, refused);
+  assert.match(await page.locator(".outcome").innerText(), /^Last round: .* not paid yet/s);
+  await button(page, "History").click();
+  const newest = rows(page, "Your rounds").first();
+  await newest.getByText("refused by the casino").waitFor();
+
+  await setFaults("");
+  // A new token ends the pause before the next attempt.
+  await operate("IssuePlayerToken", { player, wallet, casinoToken: sandboxFile(`${player}.token`), ttlSeconds: 1 });
+  await expectScreen(page, player, "");
+  assert.equal(bookedMinor(player), unpaidMinor + winMinor);
+  await newest.getByText(euros(winMinor)).last().waitFor();
+  assert.doesNotMatch(`${await newest.innerText()} ${await page.locator(".outcome").innerText()}`, /refused|not paid/);
+});
+
+test("dev's page shows a cancelled bet until its stake is back, and marks an unpaid win in its list", async (t) => {
+  const { player } = demo.players[0];
+  const page = await tab(t, { reducedMotion: "reduce" });
+  await page.goto(link);
+  await page.getByRole("link", { name: "Harbor Lines" }).click();
+  await page.locator(".spin").waitFor();
+  const beforeMinor = bookedMinor(player);
+  await setFaults("bet=book-and-hang&cancel=refuse");
+  await spin(page);
+  const cancelled = "A bet of €0.10 was cancelled. If your casino took the stake, it will be returned.";
+  await expectScreen(page, player, `${cancelled} ${refusedText}`);
+  assert.equal(bookedMinor(player), beforeMinor - 10);
+  await setFaults("win=refuse");
+  await expectScreen(page, player, "");
+  assert.equal(bookedMinor(player), beforeMinor);
+
+  await playUntilWin(page);
+  const note = rows(page, "Your rounds").first().getByText("refused by the casino");
+  await note.waitFor();
+  await audit(page, "owed-dev");
+  await setFaults("");
+  await note.waitFor({ state: "detached" });
+  await expectScreen(page, player, "");
+});
+
+test("only its button answers a reality check, and an excluded player is told that their round is kept", async (t) => {
+  const { player, wallet } = demo.players[1];
+  await operate("ProtectionService/SetLimits", { wallet, key: "l", reason: "test", realityCheckIntervalMs: 600_000 });
+  const page = await open(t, player);
+  await playRound(page);
+  await page.evaluate(() => {
+    const now = performance.now.bind(performance);
+    performance.now = () => now() + 600_000;
+  });
+  const check = page.getByRole("dialog", { name: "Reality check" });
+  await check.waitFor();
+  await check.evaluate((dialog) => {
+    self.escaped = new Promise((done) => dialog.addEventListener("close", () => requestAnimationFrame(done)));
+  });
+  await page.keyboard.press("Escape");
+  await page.evaluate("escaped");
+  assert.ok(await check.isVisible());
+  await button(page, "Keep playing").click();
+  await check.waitFor({ state: "detached" });
+
+  await operate("BlockPlayer", { player, key: "k", person: "ann", reason: "test", selfExclusion: true });
+  await sees(page, "You have excluded yourself permanently. Any unfinished round is saved, and its win is yours.");
+});
