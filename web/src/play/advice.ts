@@ -21,7 +21,8 @@ export function describeOwed(
     const key = kind === "cancel" ? "owedStake" : refunded ? "owedRefund" : "owedWin";
     totals.set(key, (totals.get(key) ?? 0n) + amountMinor);
   }
-  const sentences = [...totals].map(([key, totalMinor]) => t(key, { amount: money(totalMinor) }));
+  const count = owed.filter(({ kind }) => kind === "cancel").length;
+  const sentences = [...totals].map(([key, totalMinor]) => t(key, { amount: money(totalMinor), count }));
   if (owed.some(({ delivery }) => delivery === "refused")) sentences.push(t("owedRefused"));
   return sentences.join(" ");
 }

@@ -294,7 +294,6 @@ export class PlayState {
     const amounts = { cost: this.money(costMinor), balance: this.money(this.#funds.balanceMinor) };
     const text = describeFailure(failure, amounts);
     if (needsRelaunch(failure) && !this.ended) this.lobby.stopped(failure.code);
-    if (needsRelaunch(failure)) this.#casino?.stop();
     this.#awaitsPayment = Boolean(failure.owed);
     this.needsDeposit = failure.code === "insufficient_funds" && !this.launched?.demo;
     this.#set(needsRelaunch(failure) ? { ended: text } : { trouble: text });

@@ -379,7 +379,11 @@ export class Session {
     if (!step.stakeMinor && refused.code === "action_not_allowed") return final; // a step's actions never change
     const closed = await this.#end(options);
     if (closed.effect !== "applied" && closed.code !== "round_open") return refused; // the step may have opened a round
-    const played = await this.#ask("Play", step, { ...options, unsure: true });
+    const retry = () => this.#ask("Play", step, { ...options, unsure: true });
+    let played = await retry();
+    // A retry that meets the bet of a late attempt shares its refusal. Only the next one finds the session closed.
+    const sharedRefusal = played.effect === "unknown" && played.refused && played.code.startsWith("casino_");
+    if (sharedRefusal) played = await retry();
     return played.effect === "not_applied" ? final : played;
   }
 

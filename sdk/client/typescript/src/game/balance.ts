@@ -1,3 +1,4 @@
+import { needsRelaunch } from "../page/play.js";
 import type { Player } from "../player.js";
 import type { Failure } from "../result.js";
 import type { OwedPayment, PlayResponse, Wallet, WalletChange } from "../schema.js";
@@ -120,6 +121,7 @@ export class CasinoBalance {
     this.#reading ??= this.#player.wallet({ signal: this.#stopped.signal }).then((read) => {
       this.#reading = undefined;
       if (read.effect === "applied") this.#take(read.value);
+      else if (needsRelaunch(read)) this.stop();
       this.postpone();
     });
     return this.#reading;
