@@ -16,6 +16,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/bounded"
 	"github.com/edgereel/edgereel/internal/wait"
 	"github.com/edgereel/edgereel/node/seamless/pam"
 )
@@ -68,7 +69,7 @@ func NewFaultSwitch(next http.Handler, key string) *FaultSwitch {
 }
 
 func (s *FaultSwitch) ServeHTTP(out http.ResponseWriter, r *http.Request) {
-	body, err := io.ReadAll(http.MaxBytesReader(out, r.Body, maxRequestBytes))
+	body, err := bounded.Read(r.Body, maxRequestBytes)
 	if err != nil {
 		http.Error(out, "not_applied: the body is incomplete or too long", http.StatusBadRequest)
 		return
