@@ -63,6 +63,20 @@ func wantReport(t *testing.T, got result, code int, part string) {
 	}
 }
 
+// checkRoundsOfPlayer names a player whom the cluster file does not list.
+func (c *cluster) checkRoundsOfPlayer(brand func(args string) result) {
+	c.t.Helper()
+	wantReport(c.t, brand("rounds yuki"), 1, "unknown_player")
+	open := &edgereelv1.OpenWalletRequest{Player: "yuki", Currency: "EUR", HomeRegion: "eu-west"}
+	if _, err := c.client.Operator(c.file.OperatorToken).OpenWallet(c.t.Context(), open); err != nil {
+		c.t.Fatal(err)
+	}
+	wantReport(c.t, brand("rounds yuki"), 0, "No activity")
+	wantReport(c.t, brand("rounds "+strings.Repeat("0", 32)), 1, "unknown_wallet")
+	other := c.reportsAs("zoe --operator zenith --role operator")
+	wantReport(c.t, other("rounds "+c.file.Wallet("demo-eu")), 1, "wrong_operator")
+}
+
 func TestReports(t *testing.T) {
 	tier.CI(t)
 	t.Parallel()
@@ -90,6 +104,7 @@ func TestReports(t *testing.T) {
 	brand := c.reportsAs("carla --operator demo --role operator")
 	wantReport(t, brand("transactions --id =1+1 --csv"), 0, "\n'=1+1,,deposit,demo,")
 	wantReport(t, brand("rounds "+round.GetRound().GetWallet()), 0, played.LastRound)
+	c.checkRoundsOfPlayer(brand)
 	wantReport(t, brand("large-wins"), 0, "comet-spins")
 	wantReport(t, brand("large-wins --currency EUR --min-win 1 --limit 1"), 0, "Raise --limit")
 	wantReport(t, brand("free-rounds --by hour,brand"), 0, "FREE WINS")

@@ -15,7 +15,7 @@ type operatorSettle struct {
 	reachFlags
 	Transaction string `arg:"" help:"The item's transaction id, as operator outbox prints it."`
 	As          string `help:"How to end the item. remove drops it and sends nothing. cancel refunds a bet that is in doubt." enum:"remove,cancel" required:"" placeholder:"remove|cancel"`
-	Wallet      string `help:"The item's wallet (default: search the outbox for it)." placeholder:"ID"`
+	Wallet      string `help:"Id of the item's wallet, or of its player (default: search the outbox for it)." placeholder:"ID"`
 	Person      string `help:"Name of the approver. Required unless your token is personal." placeholder:"NAME"`
 	Reason      string `help:"Reason to record in the ledger." required:"" placeholder:"TEXT"`
 }
@@ -65,13 +65,20 @@ func (o *operatorSettle) Run(ctx context.Context, std *streams) error {
 	}
 	defer closeClient(c)
 	as := c.Operator(file.OperatorToken)
-	if o.Wallet != "" {
-		report.Wallet = file.Wallet(o.Wallet)
-	} else if report.Wallet, err = walletOfItem(ctx, as, report.Transaction); err != nil {
-		return err
+	name := o.Wallet
+	if name == "" {
+		if name, err = walletOfItem(ctx, as, report.Transaction); err != nil {
+			return err
+		}
 	}
-	res, err := as.SettleOutboxItem(ctx, &edgereelv1.SettleOutboxItemRequest{
-		Wallet: report.Wallet, TransactionId: report.Transaction, Settlement: o.As, Approver: report.Person, Reason: o.Reason,
+	var res *edgereelv1.SettleOutboxItemResponse
+	err = nameWallet(file, c, name, "").call(ctx, func(named namedWallet) (err error) {
+		report.Wallet = named.id
+		res, err = as.SettleOutboxItem(ctx, &edgereelv1.SettleOutboxItemRequest{
+			Wallet: named.id, TransactionId: report.Transaction, Settlement: o.As,
+			Approver: report.Person, Reason: o.Reason,
+		})
+		return err
 	})
 	if err != nil {
 		return err

@@ -279,15 +279,16 @@ func (c *reportRounds) Run(ctx context.Context, std *streams) error {
 	})
 }
 
-// refuseUnknownWallet keeps a mistyped wallet from passing for one that has not played. Reports
-// must not depend on the wallet's shard, so any other failure is ignored.
+// refuseUnknownWallet keeps a mistyped wallet, or another brand's, from passing for one that has not
+// played. Reports must not depend on the wallet's shard, so any other failure is ignored.
 func (r *reportRun) refuseUnknownWallet(ctx context.Context, id string) error {
 	if claims, _ := token.Peek(r.file.OperatorToken); claims.AuditsCluster() {
 		return nil // its reports cover other brands' wallets, which it cannot read
 	}
 	ctx, cancel := context.WithTimeout(ctx, currencyLookUpTime)
 	defer cancel()
-	if _, err := r.operator.GetWallet(ctx, id, false); client.CodeOf(err) == codeUnknownWallet {
+	_, err := r.operator.GetWallet(ctx, id, false)
+	if code := client.CodeOf(err); code == codeUnknownWallet || code == codeWrongOperator {
 		return err
 	}
 	return nil

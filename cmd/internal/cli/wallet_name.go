@@ -20,6 +20,7 @@ const (
 	codeUnknownWallet = string(wallet.CodeUnknownWallet)
 	codeWrongCurrency = string(wallet.CodeWrongCurrency)
 	codeUnknownPlayer = "unknown_player"
+	codeWrongOperator = "wrong_operator"
 	codeWrongRole     = "wrong_role"
 )
 

@@ -57,6 +57,8 @@ func (c *cluster) checkWalletNames() {
 		c.expect(0, "900 JPY", "wallet transaction "+name+" "+id+"-in")
 		c.expect(0, id+"-fix", "wallet statement "+name)
 		c.expect(0, yen, "wallet show "+name)
+		settle := "operator settle " + yen + "-win --as remove --reason r --wallet " + name
+		payer(cli.ExitFailed, "wallet "+yen+" is not seamless", settle)
 	}
 	if got := c.show(yen).GetWallet().GetBalanceMinor(); got != 2*(900-200+500) {
 		c.t.Errorf("the balance is %d", got)
