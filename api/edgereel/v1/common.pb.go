@@ -395,7 +395,7 @@ type Wallet struct {
 	// Every field named *_fraction is a numerator over 8,799,558,768,000,000.
 	CarryFraction int64 `protobuf:"varint,13,opt,name=carry_fraction,json=carryFraction,proto3" json:"carry_fraction,omitempty"`
 	// Whether the casino keeps the balance. A player then gets the casino's balance, or the last
-	// known one if the casino does not respond, and neither includes what is owed. Any other caller gets 0.
+	// known one without unpaid wins if the casino does not respond. Any other caller gets 0.
 	Seamless bool `protobuf:"varint,14,opt,name=seamless,proto3" json:"seamless,omitempty"`
 	// The sum of the debits that a restore has undone. Until they are repeated or cancelled, only
 	// the rest of balance_minor can be staked or withdrawn.
