@@ -5,6 +5,7 @@ import { test } from "node:test";
 import {
   audit,
   button,
+  buy,
   demo,
   fitsDevices,
   link,
@@ -20,6 +21,7 @@ import {
 const sandboxFile = (name) => readFileSync(`${process.env.EDGEREEL_SANDBOX}/${name}`, "utf8").trim();
 const Authorization = `Bearer ${sandboxFile("key")}`;
 const euros = (minor) => (minor / 100).toLocaleString("en", { style: "currency", currency: "EUR" });
+const unconfirmed = (kind, minor) => `Your casino has yet to confirm paying your ${kind} of ${euros(minor)}.`;
 const refusedText = "Your casino has refused the payment. Please contact its support.";
 
 async function setFaults(body) {
@@ -36,10 +38,10 @@ function bookedMinor(player) {
   return booked.reduce((sum, row) => sum + Math.round(row[7] * 100) * (row[3] === "WITHDRAW" ? -1 : 1), 100_000);
 }
 
-async function open(t, player) {
-  await setFaults("");
+async function open(t, player, game = "harbor-lines", faults = "") {
+  await setFaults(faults);
   const casinoToken = sandboxFile(`${player}.token`);
-  const request = { player, casinoToken, currency: "EUR", game: "harbor-lines", mode: "real", lobbyUrl: origin };
+  const request = { player, casinoToken, currency: "EUR", game, mode: "real", lobbyUrl: origin };
   const page = await tab(t, { reducedMotion: "reduce", viewport: { width: 390, height: 664 } });
   await page.addInitScript("delete self.WebTransport"); // the test counts requests
   await page.goto((await operate("LaunchService/Launch", request)).url);
@@ -101,16 +103,16 @@ test("a win is shown as owed while it is delayed and refused, and joins the bala
   await setFaults("win=hang");
   const winMinor = await playUntilWin(page);
   const unpaidMinor = bookedMinor(player);
-  const owed = `Your win of ${euros(winMinor)} has not been paid yet.`;
+  const owed = unconfirmed("win", winMinor);
   await expectScreen(page, player, owed);
-  assert.match(await page.locator(".outcome").innerText(), /not paid yet/);
+  assert.match(await page.locator(".outcome").innerText(), /payment not confirmed/);
   assert.ok(reads > 0);
   await audit(page, "owed-delayed");
 
   await setFaults("win=refuse");
   const refused = `${owed} ${refusedText}`;
   await spin(page);
-  await sees(page, "No bet was placed, because your casino must pay you first.");
+  await sees(page, "No bet was placed, because your casino must first confirm a payment.");
   await expectScreen(page, player, refused);
   await fitsDevices(page, "owed-refused", page, [".owed", ".trouble", ".balance", ".spin"]);
 
@@ -118,7 +120,7 @@ test("a win is shown as owed while it is delayed and refused, and joins the bala
   await setFaults("win=refuse&balance=refuse");
   await page.reload();
   await expectScreen(page, player, refused);
-  assert.match(await page.locator(".outcome").innerText(), /^Last round: .* not paid yet/s);
+  assert.match(await page.locator(".outcome").innerText(), /^Last round: .* payment not confirmed/s);
   await button(page, "History").click();
   const newest = rows(page, "Your rounds").first();
   await newest.getByText("refused by the casino").waitFor();
@@ -129,7 +131,10 @@ test("a win is shown as owed while it is delayed and refused, and joins the bala
   await expectScreen(page, player, "");
   assert.equal(bookedMinor(player), unpaidMinor + winMinor);
   await newest.getByText(euros(winMinor)).last().waitFor();
-  assert.doesNotMatch(`${await newest.innerText()} ${await page.locator(".outcome").innerText()}`, /refused|not paid/);
+  assert.doesNotMatch(
+    `${await newest.innerText()} ${await page.locator(".outcome").innerText()}`,
+    /refused|not confirmed/,
+  );
 });
 
 test("dev's page shows a cancelled bet until its stake is back, and marks an unpaid win in its list", async (t) => {
@@ -187,4 +192,41 @@ test("only its button answers a reality check, and an excluded player is told th
 
   await operate("BlockPlayer", { player, key: "k", person: "ann", reason: "test", selfExclusion: true });
   await sees(page, "You have excluded yourself permanently. Any unfinished round is saved, and its win is yours.");
+});
+
+test("a refund by staff is shown as owed until it is paid", async (t) => {
+  const { player, wallet } = demo.players[2];
+  const before = await open(t, player, "ember-vault");
+  await buy(before);
+  await before.close();
+  const refundMinor = 100_000 - bookedMinor(player);
+  await operate("BlockPlayer", { player, key: "block", person: "ann", reason: "test" });
+  await setFaults("win=refuse");
+  const order = { wallet, session: `${wallet}-1`, round: `${wallet}-1`, resolution: "RESOLUTION_REFUND", reason: "t" };
+  for (const approver of ["ann", "ben"]) {
+    await operate("ResolveRound", { ...order, approver });
+  }
+  await operate("UnblockPlayer", { player, key: "unblock", person: "ann", reason: "test" });
+
+  const page = await open(t, player, "ember-vault", "win=refuse");
+  await expectScreen(page, player, `${unconfirmed("refund", refundMinor)} ${refusedText}`);
+  await open(t, player);
+  await expectScreen(page, player, "");
+  assert.equal(bookedMinor(player), 100_000);
+});
+
+test("a jackpot that the casino books without responding is not called unpaid", async (t) => {
+  const { player } = demo.players[2];
+  const tiers = [{ name: "mini", ratePpm: 5000, seedMinor: 1, oddsMinor: 200 }]; // a stake of 2.00 always wins
+  const pools = [{ id: "gold", currency: "EUR", games: ["harbor-lines"], tiers }];
+  await operate("BrandService/SetBrand", { operator: "demo-seamless", jackpots: { pools }, reason: "test" });
+  const page = await open(t, player, "harbor-lines", "win=book-and-hang");
+  const stakedMinor = bookedMinor(player) - 200;
+  await page.getByLabel("Stake").selectOption({ label: euros(200) });
+  await playRound(page);
+  await sees(page, "Including the mini jackpot");
+  await sees(page, "payment not confirmed");
+  await expectScreen(page, player, unconfirmed("win", bookedMinor(player) - stakedMinor));
+  await setFaults("");
+  await expectScreen(page, player, "");
 });

@@ -124,7 +124,10 @@ test("every view says that a win hangs, is refused or was settled, and finds a c
     assert.equal(await fact(game, "Payment"), text);
     await button(game, "Close").click();
   };
-  await allSay("not paid yet");
+  await allSay("payment not confirmed");
+  await go(lee, "Open the wallet");
+  await sees(lee, "The casino may have booked a win without responding");
+  await search(lee, win.transactionId);
   await casino("fay", { fault: "refuses-wins" });
   await allSay("refused by the casino");
   await sees(lee, "it has refused it with PAM_ERR_ACC_NOT_FOUND");

@@ -292,10 +292,11 @@ test("a win that the casino has not paid is shown as owed, and explains the refu
   Object.assign(wallet, { balanceMinor: 900n, owed: [{ kind: "win", round: "r-2", amountMinor: 300n }] });
   t.mock.timers.tick(9000);
   await settled();
-  const owed = "Your win of 300 has not been paid yet.";
+  const owed = "Your casino has yet to confirm paying your win of 300.";
   assert.deepEqual([adapter.status, heard.at(-1)], [["Balance at your casino 900", owed], 900n]);
   await play();
-  assert.ok(texts[0].startsWith(`${owed} No bet was placed, because your casino must pay you first.`), texts[0]);
+  const noBet = "No bet was placed, because your casino must first confirm a payment.";
+  assert.ok(texts[0].startsWith(`${owed} ${noBet}`), texts[0]);
   Object.assign(wallet, { balanceMinor: 1200n, owed: [] });
   t.mock.timers.tick(4000);
   await settled();

@@ -13,6 +13,6 @@ import (
 func TestPages_Owed(t *testing.T) {
 	tier.CI(t)
 	run := pageTests(t)
-	c := startClusterOf(t, program(t), t.TempDir(), nil, "--seamless", "--no-reports")
+	c := startClusterOf(t, program(t), t.TempDir(), nil, "--seamless", "--no-reports", "--no-jackpot")
 	run(c.dev, "owed.test.js", "EDGEREEL_SANDBOX="+filepath.Join(c.dir, "dev-wallet"))
 }

@@ -57,11 +57,15 @@ func TestWalletShow_SaysWhatTheCasinoOwes(t *testing.T) {
 	}
 	items := []*edgereelv1.OutboxItem{
 		{TransactionId: "5f0c-cancel", AmountMinor: 100, Status: "refused"},
-		{TransactionId: "6a1d-win", AmountMinor: 250, Status: "pending"},
+		{TransactionId: "6a1d-win", Kind: "win", AmountMinor: 250, Status: "pending"},
 	}
 	wantTexts(t, show(&edgereelv1.CasinoDebt{WinsMinor: 250, StakesMinor: 100, Items: items}),
 		"casino owes 3.50 EUR: 2.50 EUR of wins, and 1.00 EUR of cancelled bets",
-		"5f0c-cancel, 1.00 EUR, refused 6a1d-win, 2.50 EUR, pending")
+		"5f0c-cancel, 1.00 EUR, refused 6a1d-win, 2.50 EUR, pending", "may have booked a win")
+	items[1].Status = "refused"
+	if refused := show(&edgereelv1.CasinoDebt{Items: items}); strings.Contains(refused, "may have booked") {
+		t.Errorf("the casino has refused the win, but the command prints\n%s", refused)
+	}
 	wantTexts(t, show(&edgereelv1.CasinoDebt{}), "casino owes nothing")
 	if unreported := show(nil); strings.Contains(unreported, "owes") {
 		t.Errorf("the node has reported no debt, but the command prints\n%s", unreported)

@@ -3,6 +3,7 @@ package cli
 import (
 	"fmt"
 	"io"
+	"slices"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/wallet"
@@ -34,6 +35,13 @@ func (r *casinoDebtReport) addRows(table io.Writer, exponent uint32, currency st
 	for _, item := range r.Items {
 		fmt.Fprintf(table, "\t%s, %s, %s\n", item.Transaction, money(item.AmountMinor), item.describeStatus())
 	}
+	if slices.ContainsFunc(r.Items, isUnansweredWin) {
+		fmt.Fprintln(table, "\tThe casino may have booked a win without responding, so check its records.")
+	}
+}
+
+func isUnansweredWin(item outboxItemReport) bool {
+	return item.Kind == wallet.ItemWin.String() && item.Status != string(wallet.ItemRefused)
 }
 
 // describeDelivery says that the casino has not acknowledged a round's win or refund, or returns "".

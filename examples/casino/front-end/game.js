@@ -94,7 +94,9 @@ function run({ player, session, game, wallet, money, language, demo, followRelea
 
   function showMoney() {
     const describe = ({ kind, amountMinor }) =>
-      kind === "win" ? `${money(amountMinor)} is not paid yet.` : `A bet of ${money(amountMinor)} is being cancelled.`;
+      kind === "win"
+        ? `The casino has yet to confirm paying ${money(amountMinor)}.`
+        : `A bet of ${money(amountMinor)} is being cancelled.`;
     ui.balance.textContent = money(balanceMinor);
     ui.owed.textContent = owed.map(describe).join(" ");
     lobby.balance(balanceMinor);

@@ -34,6 +34,7 @@ export function CasinoDebt({ api, wallet, debt }: Props) {
     );
   if (debt.items.length === 0) return <p>The casino keeps this player's balance, and owes them no win or refund.</p>;
   const isRefused = debt.items.some(({ status }) => status === "refused");
+  const mayBeBooked = debt.items.some(({ kind, status }) => kind === "win" && status !== "refused");
   return (
     <>
       <p>
@@ -41,6 +42,7 @@ export function CasinoDebt({ api, wallet, debt }: Props) {
           <b>{describeSums(debt, wallet)}</b>
         </State>
       </p>
+      {mayBeBooked && <p>The casino may have booked a win without responding, so check its records.</p>}
       <Table
         label="Owed by the casino"
         head={["Owed", "#Amount", "Status", "Since (UTC)", "Transaction", "Note"]}

@@ -14,7 +14,7 @@ export const english = {
   excluded: "You have excluded yourself permanently.",
   excluded_until: "You have excluded yourself until {time}. Your casino can then lift the exclusion.",
   round_kept: "Any unfinished round is saved, and its win is yours.",
-  owed: "No bet was placed, because your casino must pay you first. Try again later, or contact its support.",
+  owed: "No bet was placed, because your casino must first confirm a payment. Try again later, or contact its support.",
 
   action_not_allowed: "That choice is no longer available. The game now shows your current round.",
   bad_stake: "This bet is not available right now. You were not charged.",
