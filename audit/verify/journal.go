@@ -15,7 +15,7 @@ import (
 )
 
 // pageEntries is the most journal entries that one call reads from a node. No call lasts
-// long, and a failed one is continued where it stopped.
+// long, and a failed one is continued where it stopped. A full page ends at a multiple of it.
 const pageEntries = 8192
 
 // errLocal marks a failure of this process, such as a full temporary directory.
@@ -24,7 +24,7 @@ var errLocal = errors.New("cannot continue the verification")
 // journalResult is the result of reading and checking one replica's journal.
 type journalResult struct {
 	audit      *auditor                  // nil if only the hash chain was checked
-	hashes     map[uint64]string         // the chain hash at each replica's last sequence, and after each page
+	hashes     map[uint64]string         // the chain hash at each replica's last sequence, and after each full page
 	writtenOff []Range                   // the ranges that were skipped
 	pruned     *edgereelv1.PrunedHistory // nil unless the replica has pruned history
 	broken     error                     // the violation found in the journal
@@ -113,7 +113,8 @@ func (j *journalReader) readTo(ctx context.Context, last uint64, x *inspection) 
 		if j.audit != nil {
 			x.progress.set(j.shard, j.next()-first)
 		}
-		if seq, hash := j.chain.Head(); !lost && j.broken == nil && seq < last {
+		// Journals can begin at different records, and a stop needs each one's hash at the same sequence.
+		if seq, hash := j.chain.Head(); !lost && j.broken == nil && seq < last && seq%pageEntries == 0 {
 			j.hashes[seq] = hash.String()
 			if x.stopsAfter(seq, j.audit != nil) {
 				break
@@ -162,7 +163,7 @@ func (j *journalReader) compareCheckpoint(ctx context.Context) error {
 func (j *journalReader) nextPage(last uint64) (page Range, lost bool) {
 	page = Range{j.next(), last}
 	if _, offline := j.replica.node.(*copied); !offline { // a copy is always read from its start
-		page.ToSeq = min(last, page.FromSeq+pageEntries-1)
+		page.ToSeq = min(last, (page.FromSeq+pageEntries-1)/pageEntries*pageEntries)
 	}
 	for _, off := range j.replica.heads[j.shard].GetWrittenOff() {
 		if off.GetFromSeq() > page.FromSeq {

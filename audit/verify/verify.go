@@ -146,6 +146,8 @@ type Report struct {
 
 	TooOld bool `json:"too_old,omitempty"` // this binary is too old to judge a record, so ok is false
 
+	Interrupted bool `json:"interrupted,omitempty"` // a signal ended the run early, so ok is false
+
 	Totals []Total `json:"totals"` // the money in the operations that this run read, by currency; a sum can exceed 64 bits
 
 	Jackpots *Jackpots `json:"jackpots,omitempty"` // absent if there is no pot
@@ -379,6 +381,7 @@ func (r *Report) conclude(shards []*inspection, problems []check.Problem) {
 	}
 	for _, s := range shards {
 		r.Shards, r.TooOld = append(r.Shards, s.result), r.TooOld || s.tooOld
+		r.Interrupted = r.Interrupted || s.stopSeq.Load() != 0
 		for _, holder := range s.holders {
 			r.Compared[s.result.Shard] = append(r.Compared[s.result.Shard], holder.node.Name())
 			r.Replicas = append(r.Replicas, Replica{s.result.Shard, holder.node.Name(), s.seq(holder)})
@@ -403,7 +406,7 @@ func (r *Report) conclude(shards []*inspection, problems []check.Problem) {
 	r.Other = len(problems) - r.Missing - r.Duplicated - r.Mismatched - r.ConflictingResults - r.ReplayMismatch
 	r.Found = problems
 	r.Problems = append(r.Problems, problems[:min(len(problems), maxProblems)]...)
-	r.OK = len(problems) == 0 && r.balanced()
+	r.OK = len(problems) == 0 && r.balanced() && !r.Interrupted
 }
 
 // countExamined adds the invariants that this package checks itself to r.Examined.

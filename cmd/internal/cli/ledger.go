@@ -120,10 +120,8 @@ func (l *ledgerVerify) Run(ctx context.Context, std *streams) error {
 	}
 	progress := startProgress(std.err, progressWords{"verifying", "verified", "operations"}, 0, !l.JSON && isTerminal(std.err))
 	cfg.Progress = progress.set
-	signaled := ctx
 	if l.Checkpoint != "" {
-		var stop context.CancelFunc
-		signaled, stop = interruptible(ctx)
+		signaled, stop := interruptible(ctx)
 		defer stop()
 		cfg.Stop = signaled.Done()
 	}
@@ -144,7 +142,7 @@ func (l *ledgerVerify) Run(ctx context.Context, std *streams) error {
 		err = printVerdict(std.out, report, cfg.Heads, l.History != "")
 	}
 	switch {
-	case err == nil && report.OK && signaled.Err() != nil:
+	case err == nil && report.Interrupted && report.CheckpointSaved:
 		return errors.New("interrupted: the checkpoint has what was verified, and the same command continues from it")
 	case err != nil || report.OK:
 		return err
@@ -245,6 +243,8 @@ func printVerdict(out io.Writer, r *verify.Report, headsAtStart map[uint32]uint6
 	verdict := "The ledger is right."
 	if onlyIncomplete(r) && r.TooOld {
 		verdict = "The ledger is NOT verified: " + record.ErrTooOld.Error() + "."
+	} else if r.Interrupted && r.CheckpointSaved {
+		verdict = "The ledger is NOT verified: the run was interrupted, and has found nothing wrong so far."
 	} else if onlyIncomplete(r) {
 		verdict = "The ledger is NOT verified: a part of it could not be checked."
 	} else if !r.OK {
