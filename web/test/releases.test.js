@@ -104,7 +104,7 @@ test("an administrator takes a release live and back", async (t) => {
   await page.getByRole("heading", { name: "Halts and quarantines" }).waitFor({ state: "detached" });
   await go(page, version);
 
-  await decide(page, "Roll back", ben, "zinc-mine 1.1.0 is rolled back. Players get 1.0.0.");
+  await decide(page, "Roll back", ben, "zinc-mine 1.1.0 is rolled back. The live version is 1.0.0.");
   await shows(page, "rolled back", ["Approve"]);
   assert.deepEqual(
     (await cells(page, "History")).slice(2).map(([, state, , reason]) => [state, reason]),

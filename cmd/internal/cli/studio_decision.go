@@ -211,8 +211,8 @@ func describeEffect(moved *edgereelv1.Release, to string) string {
 	case to != "rolled_back" && to != "retired":
 	case moved.GetLiveVersion() == "":
 		return fmt.Sprintf("No version of %s is live.", moved.GetGame())
-	default:
-		return fmt.Sprintf("Players get %s.", moved.GetLiveVersion())
+	default: // a halt, a quarantine or a pin may keep players from getting it
+		return fmt.Sprintf("The live version is %s.", moved.GetLiveVersion())
 	}
 	return ""
 }

@@ -110,7 +110,9 @@ func (d releaseDesk) decideOnReleases() {
 	d.want(cli.ExitFailed, "canary "+nextRelease+byCy+canary+" --share 1%", "ben last set it to a canary for 100%")
 	d.want(0, "promote "+nextRelease+byCy, "A rollback restores 1.0.0.", "is live")
 	d.want(0, "canary "+nextRelease+byBen+canary+" --share 100%", "has changed again since", "is live") // a late retry
-	d.want(0, "rollback "+nextRelease+byBen+" --wait", "Players get 1.0.0.", "is rolled_back")
+	d.want(0, "halt "+game+" --reason overpays")
+	d.want(0, "rollback "+nextRelease+byBen+" --wait", "The live version is 1.0.0.", "is halted until", "is rolled_back")
+	d.want(0, "resume "+game+" --reason corrected")
 }
 
 func (d releaseDesk) decideOnRevisions() {
@@ -130,7 +132,7 @@ func (d releaseDesk) decideOnRevisions() {
 	d.want(0, "retire "+first+byCy)
 	d.want(cli.ExitFailed, "rollback "+second+byBen+live, "a rollback restores 1.1.0")
 	d.want(cli.ExitFailed, "rollback "+second+byBen, "1.1.0+r1 has been retired", "makes 1.1.0 live")
-	d.want(0, "rollback "+second+byBen+d.etag(second), "Players get 1.1.0.")
+	d.want(0, "rollback "+second+byBen+d.etag(second), "The live version is 1.1.0.")
 }
 
 func TestHalt_KeepsItsReasonInAddedShardsAndAfterARestore(t *testing.T) {

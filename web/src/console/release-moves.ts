@@ -13,7 +13,7 @@ export interface Move {
 export function effectOf({ game, state, liveVersion, previousVersion }: Release): string {
   if (state === "live") return previousVersion ? `A rollback restores ${previousVersion}.` : "";
   if (state !== "rolled_back" && state !== "retired") return "";
-  return liveVersion ? `Players get ${liveVersion}.` : `No version of ${game} is live.`;
+  return liveVersion ? `The live version is ${liveVersion}.` : `No version of ${game} is live.`;
 }
 
 function describePromotion({ revises, liveVersion }: Release): string {
