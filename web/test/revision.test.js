@@ -20,6 +20,8 @@ test("an approver reads what an outdated revision changes now, and accepts it", 
   );
   assert.match(changes[1][4], /^The comet is <b>wild<\/b>: it stands/);
   assert.deepEqual(await page.locator("mark").allTextContents(), ["100× ", "100.0× ", "wild: ", "<b>wild</b>: "]);
+  const checks = page.getByRole("list", { name: "Checks" });
+  assert.doesNotMatch(await checks.innerText(), /pay-table/, "the release's comparison is not that of its revision");
   await audit(page, "revision-review");
   await decide(
     page,

@@ -298,6 +298,10 @@ func (r *studioReportCommand) Run(ctx context.Context, std *streams) error {
 	if err != nil {
 		return err
 	}
+	if revised := found.GetRelease().GetRevises(); revised != "" {
+		fmt.Fprintf(std.err, "This is the report of %s, which does not cover the revision's pay table: "+
+			"see edgereel studio show %s.\n", revised, r.Name)
+	}
 	if r.HTML != "" {
 		var page bytes.Buffer
 		if err := report.WriteHTML(&page); err != nil {

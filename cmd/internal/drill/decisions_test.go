@@ -117,6 +117,7 @@ func (d releaseDesk) decideOnReleases() {
 
 func (d releaseDesk) decideOnRevisions() {
 	const first, second = nextRelease + "+r1", nextRelease + "+r2"
+	d.want(0, "report "+first, "This is the report of 1.1.0, which does not cover the revision's pay table")
 	d.want(0, "approve "+first+byBen)
 	d.want(0, "promote "+first+byBen)
 	type shown struct {

@@ -23,10 +23,10 @@ const verdicts: [verdict: string, word: string, Tone][] = [
   ["skip", "skipped", "none"],
 ];
 
-/** Every check in the stored report of a release. */
-export function Checks({ api, report }: { api: Api; report: string }) {
+/** The checks in a release's stored report. A revision shares that report, but has a pay table of its own. */
+export function Checks({ api, report, revises }: { api: Api; report: string; revises: string }) {
   const polled = usePoll(report, 10_000, () => readDocument<{ checks: Check[] }>(api, report));
-  const checks = polled.value?.checks;
+  const checks = polled.value?.checks?.filter(({ name }) => !(revises && name.startsWith("pay-table")));
   return (
     <>
       <h2>Checks</h2>

@@ -112,7 +112,7 @@ export function ReleaseView({ api, game, version }: { api: Api; game: string; ve
           <Sentences title="Other pushes that did not pass" list={review.earlier} />
         </>
       )}
-      {release?.report && <Checks api={api} report={release.report} />}
+      {release?.report && <Checks api={api} report={release.report} revises={release.revises} />}
       {release && !release.report && <p class="quiet">It has no report. A built-in game is not checked here.</p>}
       {release && <Revisions release={release} />}
       <h2>History</h2>
