@@ -60,6 +60,7 @@ var dayActs = actList{
 	{name: "release", run: (*day).releaseGame, check: (*day).checkReleasedVersion},
 	{name: "revise", run: (*day).reviseFrontEnd, needs: "backup release", check: (*day).launchGames},
 	{name: "overpay", run: (*day).exploitGame, needs: "staff release", check: (*day).checkSuspended},
+	{name: "halt", run: (*day).haltGame, check: (*day).checkHalted},
 	{name: "add-shard", phase: interlude, run: (*day).addShard, repeatable: true},
 	{name: "odd-stakes", run: (*day).playOddStakes, needs: "staff release", check: (*day).checkCarries},
 	{name: "abandon", run: (*day).abandonBonus, needs: "staff"},

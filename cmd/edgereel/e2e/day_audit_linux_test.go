@@ -103,7 +103,11 @@ func (d *day) expectFullDisks(nodes []string) error {
 	if d.done.has("overpay") {
 		want = append(want, finding{"RTP of " + backDoorRelease})
 	}
-	expected := err == nil && report.OK == (len(want) == 0) && report.OK == (r.code == 0) && len(report.Findings) == len(want)
+	healthy := len(want) == 0
+	if d.done.has("halt") { // a warning
+		want = append(want, finding{"game " + dayHaltedGame})
+	}
+	expected := err == nil && report.OK == healthy && report.OK == (r.code == 0) && len(report.Findings) == len(want)
 	for _, f := range want {
 		expected = expected && slices.Contains(report.Findings, f)
 	}

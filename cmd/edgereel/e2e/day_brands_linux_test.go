@@ -15,6 +15,8 @@ const dayCatalogue = `bets:
     levels_minor: [20, 100, 200]
 games:
   - game: comet-spins
+  - game: harbor-lines
+    paused: true
 `
 
 // addBrand creates a third brand, which no node.yaml names.
@@ -50,6 +52,9 @@ func (d *day) checkAddedBrandIsEnforced() {
 	d.must(err)
 	player := nodes.Player(issued.GetToken(), id)
 	_, otherGame := player.Sit(d.ctx, "lantern-ways-92", "seed")
+	if _, err := player.Sit(d.ctx, "harbor-lines", "seed"); client.CodeOf(err) != "not_offered" {
+		d.t.Errorf("%s: the paused game returned %v", d.act, err)
+	}
 	session, err := player.Sit(d.ctx, "comet-spins", "seed")
 	d.must(err)
 	_, buy := session.Play(d.ctx, client.Bet{Mode: "buy", StakeMinor: 20})
