@@ -268,9 +268,12 @@ func (s *feedSinks) expectParquet(r released.Release, releasedLake, lake string)
 	if !slices.Contains(columns, "id") {
 		s.t.Fatalf("the release's files have the columns %v", columns)
 	}
-	asReleased := "%s"
+	// Up to v0.9.0, a block's details said only what it blocks.
+	const blocksOnly = "map_from_entries([e FOR e IN map_entries(details) IF starts_with(e.key, 'blocks_')])"
+	asReleased := "(SELECT * REPLACE (if(kind = 'block', " + blocksOnly + ", details) AS details) FROM %s)"
 	if r == released.V030 { // it had no mode in closing events, and no details in those of operators
-		asReleased = "(SELECT * REPLACE (if(opens_round, mode, NULL) AS mode, if(kind = 'operator', NULL, details) AS details) FROM %s)"
+		const replaced = "if(opens_round, mode, NULL) AS mode, if(kind = 'operator', NULL, details) AS details"
+		asReleased = "(SELECT * REPLACE (" + replaced + ") FROM " + asReleased + ")"
 	}
 	for _, query := range []string{"SELECT column_name, column_type FROM (DESCRIBE FROM %s)", `SELECT "` + strings.Join(columns, `", "`) + `" FROM ` + asReleased} {
 		expectNoDifferences(s.t, "Parquet", missingFrom(s.duckDB(fmt.Sprintf(query, parquetEvents(lake))), s.duckDB(fmt.Sprintf(query, parquetEvents(releasedLake)))))
