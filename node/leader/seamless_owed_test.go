@@ -13,22 +13,6 @@ import (
 	"github.com/edgereel/edgereel/node/seamless/pam"
 )
 
-// playUntilWin plays from the first step, and returns the first one that pays.
-func (p *casinoPlayer) playUntilWin(t *testing.T) *edgereelv1.PlayResponse {
-	t.Helper()
-	for step := uint64(1); step < 60; step++ {
-		played, err := p.play(p.session, step, "")
-		if err != nil {
-			t.Fatal(err)
-		}
-		if played.GetRoundWinMinor() > 0 {
-			return played
-		}
-	}
-	t.Fatal("no round has won")
-	return nil
-}
-
 // expectWallet checks that the player reads the casino's own balance, and what is owed.
 func (c *casinoBench) expectWallet(t *testing.T, p *casinoPlayer, owed ...*edgereelv1.OwedPayment) {
 	t.Helper()
@@ -47,12 +31,12 @@ func TestOwed_WinIsApartFromTheBalanceUntilItIsPaid(t *testing.T) {
 			refusal := pam.Response{Status: pam.StatusError, Error: &pam.ErrorDetail{Code: pam.BetNotAllowed}}
 			return transactionType == pam.TypeDeposit && json.NewEncoder(w).Encode(refusal) == nil
 		})
-		won := p.playUntilWin(t)
+		won, next := p.playUntilWin(t)
 		owed := &edgereelv1.OwedPayment{
 			Kind: "win", AmountMinor: won.GetRoundWinMinor(), Round: won.GetRound(), Delivery: "refused",
 		}
 		c.expectWallet(t, p, owed)
-		_, err := p.play(p.session, won.GetStep()+1, "")
+		_, err := p.play(p.session, next, "")
 		refused(t, err, notApplied, "casino_unavailable")
 		if !api.DetailOf(err).GetOwed() {
 			t.Errorf("the refusal does not say that a win is owed: %v", err)
