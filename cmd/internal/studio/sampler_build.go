@@ -231,7 +231,7 @@ func (b *samplerBuild) link(ctx context.Context, built nativeGame, flags []strin
 	if err := b.run(ctx, nil, b.chain.rustc, args...); err != nil {
 		return "", fmt.Errorf("build the sampler: %w", err)
 	}
-	if err := os.WriteFile(stamp, input[:], 0o600); err != nil {
+	if err := os.WriteFile(stamp, input[:], 0o600); err != nil { //nolint:gosec // the user names the project
 		return "", fmt.Errorf("write the sampler: %w", err)
 	}
 	return exec.LookPath(filepath.Join(b.work, "sampler"))
