@@ -39,7 +39,7 @@ type kubePlayers struct {
 func (c *kubeCluster) openWallets() {
 	file, err := clusterfile.Read(filepath.Join(c.tools.home, "prod", "cluster.json"))
 	c.must(err)
-	p := &kubePlayers{token: c.run("edgereel cluster issue-token trial --role operator 2>/dev/null | tr -d '\\n'")}
+	p := &kubePlayers{token: c.run("edgereel cluster issue-token acme --role operator 2>/dev/null | tr -d '\\n'")}
 	p.config, err = file.ClientConfig()
 	c.must(err)
 	log, err := os.Create(filepath.Join(c.tools.home, "history.jsonl"))
